@@ -35,7 +35,7 @@ void HotKeySearch::look(const EntryKey& key, const Separators& separators) {
         candidate_.table = key.table;
         name(key.key, false);
     }
-    // The whole key group is reported as hot once a request lists the group or names a second key in it.
+    // Reports the whole key group instead of one key if a request scans the group or uses a second key of the group.
     if (separator && hash == hash_ && (key.key == group_of(key.key, separator) || key.key != candidate_.key))
         name(Bytes(placing) + *separator, true);
     if (hash == hash_)

@@ -117,7 +117,7 @@ std::vector<NodeId> Placement::holders(Token token, bool with_next) {
             for (const NodeId owner : owners_in(layout, token)) add_once(out, owner);
     }
     std::erase_if(out, [&move](NodeId node) { return std::ranges::binary_search(move.dead, node); });
-    // If all current replicas were force-removed, their hints go to the future replicas, even during a pause.
+    // If every current replica was force-removed, the future replicas are returned even while rebalancing is paused.
     return out.empty() && !with_next ? holders(token, true) : out;
 }
 

@@ -21,7 +21,7 @@
 
 namespace ashlar::ring {
 
-/// A bit set of the rings in which a node is a replica of a token.
+/// A bit set that says whether a node is a token's replica in the current ring, in the target ring, or in both.
 using Sides = std::uint8_t;
 inline constexpr Sides present_side = 1;
 inline constexpr Sides wanted_side = 2;  ///< The ring to which a partition is moving.
@@ -61,7 +61,7 @@ public:
     const std::shared_ptr<const PreferenceLists>& lists(std::size_t layout) const { return layouts_[layout].lists; }
     /// Returns the preference list for writes. While a partition moves, it begins with the replicas of both rings.
     const Walk& writers(Token token);
-    /// Returns the rings in which a node from writers() is a replica.
+    /// Returns whether `owner`, a node from writers(), is a replica in the current ring, the target ring, or both.
     Sides sides(Token token, NodeId owner);
     /// Returns the current and future replicas of a token, which are the nodes that anti-entropy compares. While
     /// rebalancing is paused, future replicas that receive no writes yet are included only if `with_next` is set.

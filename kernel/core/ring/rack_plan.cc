@@ -46,8 +46,8 @@ struct Racks {
 };
 using Shares = std::map<Rack, std::uint64_t>;  ///< Each rack's part of the ring, where weight_one is the whole.
 
-/// Divides the ring among the racks by capacity, with 1/replicas as the maximum if there are many racks and the minimum
-/// if there are few. A rack that violates this limit gets exactly 1/replicas, and the other racks divide the rest.
+/// Divides the ring among the racks by capacity. With at least `replicas` racks, none gets more than 1/replicas of the
+/// ring, and with at most that many, none gets less. The racks that this bound does not affect divide the rest.
 Shares bounded_shares(const Racks& racks, std::uint32_t replicas) {
     const std::uint64_t bound = weight_one / replicas;
     const bool many = racks.capacity.size() >= replicas, few = racks.capacity.size() <= replicas;

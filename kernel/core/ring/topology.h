@@ -28,8 +28,8 @@ public:
     /// Creates the topology of a rebalancing to `wanted`. `replicator` names that ring's replicator (replicators.h).
     Topology(const Ring& wanted, std::vector<Member> members, port::RingMove move, std::string replicator = {});
 
-    /// Returns the ring that currently serves reads. It has the members and the partition boundaries of all layouts,
-    /// and assigns each partition as the layout that serves its reads does. Its epoch is that of the target ring.
+    /// Returns a combined ring in which each partition is assigned as in the layout that currently serves its reads.
+    /// The ring has the members and partition boundaries of all layouts, and the epoch of the target ring.
     const std::shared_ptr<const Ring>& ring() const { return ring_; }
     /// The first token of each partition of ring().
     const std::shared_ptr<const std::vector<Token>>& cuts() const { return cuts_; }

@@ -75,10 +75,10 @@ public:
     [[gnu::always_inline]] ServedTable& at(TableId id, kit::SourceLine where = kit::SourceLine::here()) {
         return kit::existing(find(id), "a table is not used after it was dropped", where);
     }
-    /// Whether this node serves reads of the token. If so, it holds every version there that has its current writer ID
-    /// (actor), because it takes a new ID whenever it starts to serve more tokens (tables/ownership_change.h).
+    /// Whether this node serves reads of the token. If so, it holds all versions of the token's keys that it created
+    /// under its current writer ID, because gaining tokens changes that ID (tables/ownership_change.h).
     bool is_read_here(const ServedTable& table, Token token) const;
-    /// Whether this node serves reads of any token in these missing ranges, in the tables that each range applies to.
+    /// Whether this node serves reads of any of the ranges in `gaps`, for which it lacks data.
     bool is_read_here(const std::vector<ledger::Gap>& gaps);
     /// Whether this node serves reads of these tokens and has all of their data, so that its responses count towards R.
     /// All of `tokens` must have the same replicas. Call this before the read begins, because the answer can change.
@@ -113,14 +113,14 @@ public:
         return std::ranges::any_of(state.tables, [this](const port::Table& table) { return is_serial(table); });
     }
     const SerialState& serial() const { return serial_; }
-    /// Returns the time up to which a table's tombstones may be purged, given that anti-entropy allows it up to
-    /// `proven`. A serial table is also limited by the purge time on which the members have agreed.
+    /// Returns the time up to which a table's tombstones may be purged. That is `proven`, the limit that anti-entropy
+    /// has verified, but for a serial table at most the purge time in the cluster metadata.
     WallTime purge_limit(TableId table, WallTime proven) const;
     /// Notes that tombstones up to `proven` are safe to purge. For serial tables, this node will propose that time.
     void want_purge(TableId table, WallTime proven);
     WallTime wanted_purge() const { return wanted_purge_; }
     void withdraw_purge() { wanted_purge_ = WallTime{0}; }
-    /// Records that this node took part in a comparison of replicas that may allow purging tombstones up to `floor`.
+    /// Raises tombstones_from() to `floor`, because anti-entropy may now allow purging tombstones up to that time.
     void note_purge_proof(WallTime floor) { tombstones_from_ = std::max(tombstones_from_, floor); }
     /// Returns the earliest time for a new tombstone. An earlier one could be purged before all replicas have it.
     WallTime tombstones_from() const { return tombstones_from_; }

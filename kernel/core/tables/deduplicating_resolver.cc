@@ -14,7 +14,7 @@ Error malformed_records() {
     return fail(Code::corrupt, "the entry's request ID records are malformed");
 }
 
-/// Whether this version's request also created one that was since replaced. `held` has the entry's sorted dot hashes.
+/// Whether the same request also created another version, now replaced. `held` has the stored dots' hashes, sorted.
 bool is_duplicate(const kit::StoredVersion& version, const RequestRecords& records,
                   const std::vector<std::uint64_t>& held) {
     if (version.kind != VersionKind::value || !version.request.given()) return false;
@@ -76,10 +76,10 @@ Bytes DeduplicatingResolver::without_duplicates(const RequestRecords& records, V
         version = kit::StoredVersion{version.dot, VersionKind::removed, version.wall, {}, {}, version.extra, {}};
         ++duplicates;
     }
-    // If every version is a duplicate, two retried overwrites have replaced each other. All stay, or the key is lost.
+    // Two retried writes can make every version look like a duplicate. All are then kept, or the key would be lost.
     if (duplicates == 0 || duplicates == parts->versions.size()) return {};
     Bytes out = kit::write_entry(parts->head, parts->context, parts->versions);
-    // The plugin's `extra` bytes may be invalid in a tombstone, in which case the duplicates stay.
+    // Each new tombstone keeps its version's plugin-specific bytes. If the plugin rejects that, the duplicates stay.
     return plugin_.check(out) ? out : Bytes();
 }
 
@@ -87,8 +87,8 @@ Result<Bytes> DeduplicatingResolver::update(View held, const Change& change,
                                             const Recording& recording) const noexcept {
     if (!recording.adds && !kit::has_records(held)) return plugin_.update(held, change);
     const RequestRecords records(held);
-    // Duplicates are removed before the update, because a value of another kind makes a CRDT operation fail, and again
-    // afterwards, because the change may have replaced one of two versions of the same write.
+    // Duplicates are removed twice. Before the update, a duplicate of another CRDT type would make the operation fail.
+    // After the update, a version may have become a duplicate because the change replaced the other copy of its write.
     const Bytes cleared = without_duplicates(records, records.plain());
     Result<Bytes> plain = plugin_.update(cleared.empty() ? records.plain() : View(cleared), change);
     if (!plain) return plain;
@@ -99,7 +99,7 @@ Result<Bytes> DeduplicatingResolver::update(View held, const Change& change,
             made = look_through(*plain, change);
         }
     }
-    // Siblings may be duplicates of one write, of which a client has seen only one, so no records are dropped yet.
+    // While the key has siblings, all request records are kept, because two siblings may be copies of one write.
     const WallTime horizon = made.values > 1 ? WallTime{0} : recording.horizon;
     if (!recording.adds || !made.dot) return records.changed_before(nullptr, horizon, *plain);
     const NewRecord record{fingerprint_of(change.request, change.remove, change.value), *made.dot, recording.now,

@@ -12,7 +12,7 @@ class EntryCheck {
 public:
     EntryCheck(Catalogue& catalogue, HybridClock& clock) : catalogue_(catalogue), clock_(clock) {}
 
-    /// Fails with corrupt or not_found. Under last-write-wins, the entry's timestamps also advance this node's clock.
+    /// Validates an entry, or fails with corrupt or not_found. Last-write-wins timestamps advance this node's clock.
     Result<void> check(const port::Turn& turn, const ServedTable& table, View entry);
     Result<void> check(const port::Turn& turn, TableId table, View entry);
 

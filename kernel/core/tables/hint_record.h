@@ -4,7 +4,7 @@
 // the hint record to an internal table in the same batch, so one sync covers both and hints work with every engine.
 //
 // `pending` is the engine's sequence number of the latest write that the replica lacks, and `delivered` that of the
-// latest one it has acknowledged. `bytes` is the size of the write, so that a start can count hints without reading
+// latest one it has acknowledged. `bytes` is the size of the write, so that a node can count hints without reading
 // their entries. Records merge by maximum, so `delivered` can be written blindly and repeatedly. Sequence numbers never
 // fall behind a durable record, because the log becomes durable in order. A delivered record may disappear at any time,
 // which at worst causes an entry to be sent again.
@@ -29,7 +29,7 @@ namespace ashlar::tables {
 
 /// No user table has this ID.
 inline constexpr TableId hint_table{0xffff'fff0};
-/// All hints share one token and are sorted by replica, so a start finds them with one short scan.
+/// All hints share one token and are sorted by replica, so a starting node finds them with one short scan.
 inline constexpr Token hint_token = 0;
 /// Records with this token are not hints. They mark outdated Merkle tree buckets (repair/hash_tree/saved_buckets.h).
 inline constexpr Token dirty_mark_token = 1;

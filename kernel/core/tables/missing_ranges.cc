@@ -65,7 +65,7 @@ void MissingRanges::note_marked(const std::vector<ledger::Gap>& gaps) {
     marks_.erase(marks_.begin());
 }
 
-/// Whether these tokens may have been marked as missing after a repair round began, which then cannot have filled them.
+/// Whether any of these tokens may have been marked as missing since times_marked() had the value `known`.
 bool MissingRanges::marked_since(std::uint32_t known, const TokenRange& tokens) const {
     if (known == times_marked()) return false;
     if (known < marks_from_ || marks_.empty() || marks_.back().times_marked != times_marked()) return true;
@@ -101,7 +101,7 @@ void MissingRanges::keep_to(const port::Turn& turn, OwnedTokens owned) {
     close_filled(turn, {TokenRange{}});
 }
 
-/// Clears the marks of repaired ranges in the node metadata. Fails if a new mark, which may overlap them, came first.
+/// Durably unmarks the ranges that have been repaired. Nothing is unmarked if another range is marked in the meantime.
 void MissingRanges::close_filled(const port::Turn& turn, const base::TokenRanges& tokens) {
     if (!knows_owned_) return;
     std::vector<ledger::Gap> closed;

@@ -7,7 +7,7 @@
 // disk turns out to be an outdated copy (node/older_copy.h). Only the tables that lack the data are affected. The node
 // still accepts writes and hints for the range and responds to reads, but does not count towards R there.
 //
-// A partition is complete again once an anti-entropy round that began after the mark has brought all that any replica
+// A partition is complete again once an anti-entropy round that began after the mark has copied all that any replica
 // held. Clocks cannot order other nodes' rounds against the mark, so only rounds that this node leads count, and it
 // runs them first. The mark is removed once a range is filled in all tables that lacked it. Event loop only.
 #pragma once
@@ -32,8 +32,8 @@ public:
     /// Whether none of these tokens is marked as missing in this table.
     bool complete(TableId table, const TokenRange& tokens) const;
     bool complete(TableId table, Token token) const { return complete(table, TokenRange{token, token}); }
-    /// Marks ranges as missing in all tables, before this node discards its data there. That data may include versions
-    /// that the node created, so it takes a new writer ID (actor), with an incarnation above `used_up`. `then` is
+    /// Marks ranges as missing in all tables, before this node discards its data there. The node may thereby lose
+    /// versions that it created, so it switches to a new writer ID, whose incarnation exceeds `used_up`. `then` is
     /// called once the mark is durable or has failed.
     void forget(const port::Turn& turn, const base::TokenRanges& tokens, ledger::Changes::Then then,
                 std::uint32_t used_up = 0);

@@ -9,7 +9,7 @@ namespace ashlar::tables {
 namespace {
 
 constexpr Duration look_pause = seconds(1);
-/// The tombstone grace periods between two proposals. A new epoch makes all nodes recheck their requests in flight.
+/// New writer IDs are proposed at most once in this many tombstone grace periods, as a new epoch disturbs requests.
 constexpr std::int64_t graces_between_cuts = 4;
 /// The most partitions whose comparison is started at once, because each comparison polls all members.
 constexpr std::size_t due_most = 64;
@@ -72,7 +72,7 @@ bool PastActors::should_propose_epoch(const port::Turn& turn) {
     return true;
 }
 
-/// Whether all members know Agreed::named_from. Leaving members count too, because they may still coordinate writes.
+/// Whether all members have reached the epoch of the new writer IDs. Leaving members count, since they may still write.
 bool PastActors::all_follow() const {
     const ledger::Agreed& agreed = changes_.state().agreed;
     return std::ranges::all_of(agreed.members(), [&](const Member& member) {

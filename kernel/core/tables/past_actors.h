@@ -33,13 +33,13 @@ public:
     PastActors(const ledger::Changes& changes, const member::Members& members, const port::Limits& limits)
         : changes_(changes), members_(members), limits_(limits) {}
 
-    /// Returns the epoch before which actors can be dropped (Change::past), or 0 if step 3 is incomplete. It is valid
-    /// for a write that reads this node's entry after this call, provided that the node has all data of the partition.
+    /// Returns the epoch before which writer IDs can be dropped from this partition's vector clocks, or 0 if none can.
+    /// The result holds for entries read after this call, provided that this node has all data of the partition.
     std::uint64_t proven(Instant now, const Place& partition) const;
-    /// Whether the entry's vector clock is long enough to be worth shortening. If so, step 3 is scheduled if needed.
+    /// Whether the entry's vector clock is worth shortening. If so, a comparison of the replicas may be scheduled.
     bool has_many_actors(const Place& partition, View entry);
 
-    /// Returns the partitions to compare now, for step 3.
+    /// Returns the partitions whose replicas should be compared now, so that old writer IDs can be dropped there.
     std::vector<Place> take_due(Instant now);
     /// Whether a comparison of this partition should also poll the members that are not its replicas.
     bool wants_proof(const Place& partition) const {
@@ -49,9 +49,9 @@ public:
     /// Records that the comparison that started at `began` found no member with anything that a replica lacks.
     void note_proof(const Place& partition, Instant began);
 
-    /// Whether to propose a new epoch for step 1 now. After returning true, it returns false for several grace periods.
+    /// Whether to propose that all nodes switch to new writer IDs. This is true at most once in several grace periods.
     bool should_propose_epoch(const port::Turn& turn);
-    /// Checks the progress of step 2. Call this at the end of a turn.
+    /// Checks whether all members have switched to the new writer IDs. Call this at the end of a turn.
     void pump(const port::Turn& turn);
 
 private:

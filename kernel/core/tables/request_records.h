@@ -1,9 +1,9 @@
-// The records of recent requests that precede an entry, by which a write that was applied twice is recognised. See
+// Request records, which are stored in front of an entry and reveal that a retried write was applied twice. See
 // docs/internals/decisions/066-a-repeated-write-is-one-write.md, and "Request records" in docs/internals/disk.md.
 //
-// A record says which request created which version, and remains when that version is replaced. The records of two
-// entries are merged independently of their versions. The result has the later horizon and, for each list, the newest
-// records of the union that are not before it. This merge is commutative, associative and idempotent.
+// A record says which request created which version, and outlives that version. Records older than the entry's
+// *horizon* are dropped. Merging two entries takes the later horizon and the newest records of both, whatever their
+// versions are. This merge is commutative, associative and idempotent.
 #pragma once
 
 #include <array>
@@ -41,7 +41,7 @@ struct NewRecord {
 /// A view of an entry's records. The entry must outlive it.
 class RequestRecords {
 public:
-    /// An entry keeps the records of this many latest writes, and of this many earliest with NewRecord::in_doubt.
+    /// The sizes of an entry's two lists of records: the latest writes, and writes with NewRecord::in_doubt.
     static constexpr std::size_t latest_most = 32, in_doubt_most = 64;
 
     /// Accepts any bytes. An entry that does not begin with records has none.

@@ -16,7 +16,7 @@ struct CoreType {
     std::uint8_t since = protocol_min;
 };
 
-/// In the order of Message. The gaps are the numbers of modules' messages (docs/internals/wire.md).
+/// The wire number and name of each alternative of Message, in order. Modules use the numbers that are skipped.
 constexpr CoreType core_types[] = {
     {0, "greeting", 0},
     {1, "read_request"},

@@ -22,8 +22,8 @@ inline constexpr std::size_t onward_max = 256;
 /// The maximum number of plugins of one kind that a node reports.
 inline constexpr std::size_t plugins_max = 256;
 
-/// Whether a protocol has a message with this number. Below protocol_min, only greetings and gossip exist: releases up
-/// to 0.6.0 send them in protocol 1 to a node that they do not know yet, and they show which node is too old.
+/// Whether a protocol has a message with this number. Protocols below protocol_min have only greetings and gossip.
+/// These are still decoded to identify outdated nodes, because releases up to 0.6.0 first send them in protocol 1.
 bool is_known_kind(std::uint8_t kind, std::uint8_t protocol);
 bool is_known(const Message& message, std::uint8_t protocol);
 /// Returns the number of bytes that encode() will append.

@@ -44,8 +44,8 @@ void table_bytes_fields(Io& io, L& tables) {
     });
 }
 
-/// Returns the value for the member `type` of a module's message. If only later protocols can express some contents of
-/// the message, it also needs a method `bool fits(std::uint8_t protocol) const`.
+/// Builds the MessageType with which a module initialises its message's static member `type`. If some contents of M
+/// need a newer protocol than `since`, M must also have a method `bool fits(std::uint8_t protocol) const`.
 template <class M>
 MessageType describe(std::uint8_t number, const char* name, std::uint8_t since) {
     constexpr const M* tag = nullptr;

@@ -39,7 +39,7 @@ inline std::uint64_t load_varint(const char*& at, bool& ok) {
     return 0;
 }
 
-/// `first` must point to at least heartbeat_mark_most bytes. Returns the length of the mark, or 0 if it is invalid.
+/// Decodes one mark from a buffer of at least heartbeat_mark_most bytes. Returns its length, or 0 if it is invalid.
 inline std::size_t load_mark(const char* const first, HeartbeatMark& mark) {
     const char* at = first + sizeof(NodeId);
     bool ok = true;

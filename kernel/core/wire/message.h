@@ -108,7 +108,7 @@ struct ForwardRequest {
     View value;
     View seen;           ///< The causal context, validated as far as is possible without the stored entry.
     WallTime stamp{0};   ///< Under last-write-wins, the minimum timestamp of the write.
-    bool again = false;  ///< Another node was told to apply the write, so the receiver may only replicate its copy.
+    bool again = false;  ///< Another node coordinates the write. The receiver must not create a new version.
     bool has_context = false;
     bool overwrite = false;
     bool strict = false;
@@ -159,7 +159,7 @@ struct Onward {
 };
 struct RelayRequest {
     WriteRequest write;
-    NodeId origin;  ///< If set, the write has been relayed, and this node is its coordinator.
+    NodeId origin;  ///< Set once the write has been relayed: the coordinator, which gets the response.
     std::vector<Onward> onward;
 };
 
@@ -197,7 +197,7 @@ struct Prepare {
     Ballot ballot;
     std::uint64_t voters = 0;  ///< A hash of the voters. An acceptor with a different list refuses.
     // Since protocol 13.
-    Ballot known{};              ///< The proposer has this ballot's value, so it needs only a newer one.
+    Ballot known{};              ///< The proposer has this ballot's value, so the acceptor sends only a newer one.
     std::vector<NodeId> lost{};  ///< For a recovery from a lost majority, the nodes to remove, sorted.
 };
 struct Promise {
@@ -306,7 +306,7 @@ struct CountedUse {
     Duration ago{0};      ///< The time since the last such request.
     std::string address;  ///< The client address of the last such request.
 };
-/// The maximum number of ungranted uses, and of users, that a node remembers.
+/// The maximum number of CountedUse records, and of user names, that a node remembers.
 inline constexpr std::size_t counted_uses_max = 1024;
 struct RightsResponse {
     Ref ref;

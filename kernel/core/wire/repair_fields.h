@@ -1,4 +1,4 @@
-// The fields of the messages of anti-entropy, as message_fields.h describes the others. Private to codec.cc.
+// The wire layout of the anti-entropy messages. message_fields.h has the other messages. Only codec.cc includes this.
 #pragma once
 
 #include "wire/message_fields.h"

@@ -53,7 +53,7 @@ struct HashResponse {
     std::vector<PieceSum> pieces;  ///< One hash for each requested range. Empty with `by_token`.
     std::vector<TokenSum> tokens;  ///< With `by_token`, the tokens that have entries, sorted.
     Token through = 0;             ///< With `by_token`, the last token that the response covers.
-    WallTime forget_before{0};     ///< As in the request. If it is later than the request's, no hashes are sent.
+    WallTime forget_before{0};     ///< The responder's purge time. If it exceeds the request's, no hashes are sent.
     bool clear = false;            ///< The sender has no hint, for any node, that could bring back an older version.
     WallTime wall{0};              ///< The sender's clock. No version that it creates from now on is older.
     std::uint32_t load_milli = 0;

@@ -27,7 +27,7 @@ enum class JoinMode : std::uint8_t {
     manual,     ///< The node founds no ring, and waits for an operator's plan.
     automatic,  ///< The node is added as soon as no rebalancing is in progress.
 };
-/// The key that gets most of the requests to a partition, which itself gets at least a quarter of a node's requests.
+/// A key that gets most of the requests to a busy partition, meaning one with a quarter or more of a node's requests.
 struct HotKey {
     TableId table;  ///< 0 if there is no hot key.
     std::string key;
@@ -77,8 +77,8 @@ struct RosterMark {
 };
 /// From this protocol on, gossip can carry a node's heartbeat without the rest of its entry.
 inline constexpr std::uint8_t protocol_of_heartbeat_marks = 13;
-/// The highest heartbeat of a node that the sender has heard of, and the version of the node's entry that it holds. The
-/// version of an entry is the heartbeat of its last significant change (member/own_news.h).
+/// A compact gossip digest for one node: its highest known heartbeat, and which version of its entry the sender holds.
+/// An entry's version is the heartbeat at which the entry last changed significantly (member/own_news.h).
 struct HeartbeatMark {
     NodeId node;
     std::uint64_t heartbeat = 0;
@@ -117,8 +117,8 @@ struct RosterEntry {
     std::vector<NodeId> accuses;   ///< The members that the node considers suspect or down, sorted.
     std::uint64_t counters = 0;    ///< An upper bound on the counters of the node's versions, or 0 if unknown.
     std::uint64_t known = 0;       ///< Before the first ring, a hash of the identities that the node has heard of.
-    /// The longest time for which one of the node's partitions has not been verified in sync. In an entry with
-    /// heartbeat 0, it is a point in time instead (node/remembered_identity.h).
+    /// The time since the node's least recently verified partition was found in sync with its other replicas. In an
+    /// entry with heartbeat 0, the field holds a point in time instead (node/remembered_identity.h).
     Duration convergence_age{0};
     std::uint32_t refilling_milli = 0;  ///< The share of the ring that the node is still rebuilding, in thousandths.
     std::uint32_t expect = 0;           ///< Before the first ring, the node's cluster.initial_size, or 0 if unknown.

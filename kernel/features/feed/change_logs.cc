@@ -67,7 +67,7 @@ bool ChangeLogs::follow(const ledger::Agreed& before, const ledger::Agreed& now)
 
 void ChangeLogs::begin_again(const ledger::Agreed& state) {
     while (!logs_.empty()) drop_log(logs_.begin()->first);
-    // The new logs claim completeness for no epoch, because the lost run may have reached later epochs than this one.
+    // The lost records may be from any epoch, even a later one, so the new logs are marked incomplete for all epochs.
     adopt(state, Epoch{~std::uint64_t{0}});
 }
 

@@ -6,7 +6,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// Whether `test` holds for any partition in `share` that has one of `members` as a replica. It gets the first token.
+/// Whether `test(first token)` is true for any partition that overlaps `share` and has one of `members` as a replica.
 template <class Test>
 bool any_partition_of(std::span<const NodeId> members, const TokenRange& share, ring::Placement& placement, Test test) {
     for (const NodeId node : members) {

@@ -28,13 +28,13 @@ struct MissingLogs {
 /// be served.
 Result<std::uint32_t> smallest_quorum(ring::Placement& placement, const ring::Topology& topology, Level level);
 
-/// Whether one of the partitions that `position` follows may have had at least `count` replicas with unread records:
-/// the `missing` members, and those that have left the cluster.
+/// Whether any partition that `position` follows may have `count` or more replicas whose records were not read. Such
+/// replicas are the members in `missing`, and former members that have left the cluster.
 bool may_share_partition(const MissingLogs& missing, std::size_t count, const Position& position,
                          const ledger::Agreed& state, ring::Placement& placement);
 
-/// Whether the logs that were fetched for `position` include a replica of every quorum, and of every set of replicas
-/// that satisfies the table's write level.
+/// Whether every acknowledged write must appear in the fetched logs. That holds if the replicas whose logs are lacking
+/// can neither form a quorum nor satisfy the table's write level by themselves.
 bool covers_all_writes(std::span<const FetchedLog> logs, const Position& position, const ledger::Agreed& state,
                        tables::ServedTable& table, const ring::Topology& topology);
 

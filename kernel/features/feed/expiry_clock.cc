@@ -7,7 +7,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// After this node's clock has jumped forward, the earlier time is used for one to two of these windows.
+/// If this node's clock jumps forward, the feed ignores the jump for between one and two times this duration.
 constexpr Duration jump_window = seconds(600);
 /// Gossip delays clock readings, so a member's clock that seems slower by less than this is treated as correct.
 constexpr Duration gossip_delay_most = seconds(5);

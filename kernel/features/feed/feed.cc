@@ -6,7 +6,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// Followers may exceed limits.waits by 1/`followers_part`, or by `followers_least`, so watches cannot crowd them out.
+/// Feed readers may exceed limits.waits by 5%, and by at least 16 calls, so that watches cannot crowd them out.
 constexpr std::size_t followers_part = 20, followers_least = 16;
 
 }  // namespace

@@ -47,9 +47,9 @@ Error as_retryable(Error error) {
     return error;
 }
 
-/// Returns the last token up to which a snapshot may continue listing keys, or nothing if it must pause. It pauses at a
-/// partition that was already being handed over when the snapshot began, because the new replicas may hold writes from
-/// before the snapshot, which a scan finds only once reads have switched to those replicas.
+/// Returns the last token up to which a snapshot may list keys now, or nothing if it must pause. A snapshot pauses at a
+/// partition that was already in handover when the snapshot began. The new replicas may hold earlier writes, and a scan
+/// would miss those until reads have switched to the new replicas.
 std::optional<Token> listable_through(const Position& position, const ledger::Agreed& state) {
     if (state.epoch() < position.snapshot->began) return std::nullopt;
     const Token from = position.snapshot->after.token;
@@ -81,7 +81,7 @@ bool Followers::defers(const port::Turn& turn, const port::Request& request) {
     return true;
 }
 
-/// Whether all members understand positions that use LogCursor::held or LogCursor::is_bridged.
+/// Whether all members are new enough to decode a position that uses LogCursor::held or LogCursor::is_bridged.
 bool Followers::may_extend(const Position& position) const {
     return std::ranges::all_of(position.logs, [this](const LogCursor& log) {
         return tables::spoken_protocol(log.node, parts_.members, parts_.changes.state().addresses) >=
@@ -302,7 +302,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     if (followed.is_caught_up && std::ranges::any_of(position.logs, &LogCursor::has_gap) && may_extend(position))
         for (std::size_t place = 0; place < logs.size(); ++place)
             if (logs[place].is_fetched()) position.logs[place].is_bridged = position.logs[place].has_gap();
-    // A position whose member list has changed is returned at once, so that it is stored before a new member can leave.
+    // A position with a new member list is returned at once, so that the client has it before a new member can leave.
     if (page.has_moved || position.epoch != call.given_epoch || position.epoch != parts_.agreed().epoch()) {
         parts_.guard.charge(position.table, page.changes.size());
         delivered_.add(static_cast<std::int64_t>(page.changes.size()));
@@ -439,8 +439,8 @@ void Followers::hear(Instant now, NodeId from, const WriteNotice& notice) {
     }
 }
 
-/// Handles a lost connection. Calls are woken only if the member was to notify this node of writes. Other members are
-/// polled every `attempt_pause` anyway, and a failing one would otherwise wake the calls at each attempt.
+/// Handles a lost connection. If the member had promised to report its next write, the waiting calls are woken, since
+/// that notice may be lost. Otherwise they are not, or a failing member would wake them at every poll.
 void Followers::lost(Instant now, NodeId node) {
     logs_.lost(node);
     if (logs_.has_promise(node)) hear(now, node, WriteNotice{});

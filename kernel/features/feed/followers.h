@@ -19,7 +19,7 @@ namespace ashlar::feed {
 
 class Followers final : private request::ReadListener {
 public:
-    /// `is_stirring` is set when a call becomes due because its reads have ended.
+    /// The flag `is_stirring` is set to request another pump() when all reads of a call have finished.
     Followers(const Parts& parts, const Send& send, bool& is_stirring);
 
     /// Fails the request and returns true if its position is from an epoch that this node has not reached. Only other
@@ -99,10 +99,10 @@ private:
     std::map<std::uint32_t, Call> calls_;
     std::set<std::pair<Instant, std::uint32_t>> timers_;
     std::set<std::pair<LogClient::Share, std::uint32_t>> by_share_;
-    std::map<LogClient::Share, Instant> gathering_;  ///< Until when more replicas may report each share's last write.
+    std::map<LogClient::Share, Instant> gathering_;  ///< Until when to await other replicas' notices of a write.
     std::deque<std::uint32_t> queue_;  ///< Calls that wait until fewer attempts are running. Some may have ended.
     std::uint32_t last_id_ = 0;
-    std::size_t attempts_ = 0, reads_ = 0;  ///< The number of attempts in progress.
+    std::size_t attempts_ = 0, reads_ = 0;  ///< The numbers of attempts and of key reads in progress.
     Instant next_expiry_{0};
     Meter::Counter &delivered_, &snapshots_;
 };

@@ -7,7 +7,7 @@
 namespace ashlar::feed {
 namespace {
 
-/// Whether the log has discarded the record from which it must be reread (LogCursor::held).
+/// Whether the member's log no longer has the record of a key that could not be read and must be retried.
 bool has_lost_held(const Fetch& fetch, std::size_t place) {
     return !fetch.held.empty() && fetch.held[place].has_gap;
 }
@@ -75,7 +75,7 @@ void note_repairs(Position& position, const Fetch& fetch, bool heals) {
             cursor.state = LogCursor::State::complete;
             cursor.is_bridged = false;
         }
-        // The member's report of a repair applies only to the gap named in the request, not to one just found.
+        // A reported repair covers only the gap that the request named, not a new gap that this fetch has revealed.
         if (fetch.logs[place].is_gap_repaired && cursor.state == LogCursor::State::gap && !has_lost_held(fetch, place))
             cursor.state = LogCursor::State::repaired;
     }

@@ -1,10 +1,10 @@
 // Decides when a follower may have missed a change, so that it needs a snapshot. These are pure functions.
 //
-// Every write eventually reaches all replicas of its key, and each of them records it. If one replica's records are
-// missed (a *gap*), the read after the last of the other records still finds the write, because any quorum includes one
-// of those replicas. Two gaps among the replicas of a partition can hide a write, and so can one gap where a quorum is
-// a single replica. A gap stops counting once its writes have reached all replicas and all logs have then been read to
-// their ends.
+// Every write eventually reaches all replicas of its key, and each of them logs it. A *gap* means that the follower has
+// missed records of one replica's log. One gap is harmless: the follower reads the key after the other replicas have
+// logged the write, and any quorum includes one of them. Two gaps among a partition's replicas can hide a write, and so
+// can one gap if a quorum is a single replica. A gap is forgotten once its writes have reached all replicas and all
+// logs have then been read to their ends.
 #pragma once
 
 #include "features/feed/log_client.h"

@@ -8,7 +8,7 @@ namespace {
 constexpr Duration silent_member_pause = seconds(1);
 /// A member that is an epoch behind is polled this often, so that positions soon record that it has caught up.
 constexpr Duration lagging_member_pause = milliseconds(200);
-/// In a large cluster, the members together are asked for this many pages, but each for `records_asked_least` or more.
+/// A fetch asks all members together for about 8 pages of records, but asks each member for at least 64 records.
 constexpr std::size_t pages_asked = 8, records_asked_least = 64;
 constexpr std::uint32_t held_records_asked = 128;
 constexpr std::size_t promises_most = 200'000;
@@ -71,7 +71,7 @@ std::shared_ptr<Fetch> LogClient::fetch(const port::Turn& turn, const Position& 
             options.limit, std::max(records_asked_least, pages_asked * options.limit / asked.size())));
         ask(turn, request, {out, &out->logs[place], cursor.node, share, request.cursor, now, on_complete});
     }
-    // Also rereads the logs from each key that could not be read. Few records are requested, as it may fail again.
+    // Fetches each log again from its first unreadable key. Few records are requested, as the key may fail again.
     for (const std::size_t place : held) {
         const LogCursor& cursor = position.logs[place];
         LogRequest request = request_for(position, {cursor.node, LogCursor::State::complete, cursor.held});
@@ -112,8 +112,8 @@ void LogClient::give_up(Instant now, Fetch& fetch) {
     fetch.awaited = 0;
 }
 
-/// Records a member's promise to report its next record. The range known to be empty grows only by what this response
-/// shows. The absence of notices since an earlier promise proves nothing, because a notice can be lost.
+/// Records that a member has promised to report its next record, and which part of its log has no relevant records.
+/// Only this response extends that part. The absence of notices proves nothing, because a notice can be lost.
 void LogClient::keep_promise(const Pending& pending, FetchedLog& log) {
     if (quiet_.size() >= promises_most) return;
     Quiet& quiet = quiet_[{pending.node, pending.share}];

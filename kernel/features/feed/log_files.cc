@@ -52,7 +52,7 @@ Bytes encode_seal(NodeId node, std::uint32_t life, const LogFiles::Logs& logs) {
     return bytes;
 }
 
-/// Returns no logs if the seal is damaged, or if it is not from the node's last run.
+/// Decodes the list of logs saved at a clean stop. Returns none if it is damaged or is not from the node's last run.
 LogFiles::Logs decode_seal(View bytes, const ledger::State& last) {
     if (bytes.size() < sizeof(std::uint64_t)) return {};
     const View body = bytes.substr(0, bytes.size() - sizeof(std::uint64_t));
@@ -83,7 +83,7 @@ Result<void> LogFiles::take(const ledger::State& last, bool is_data_kept) {
             taken_ = decode_seal(*seal, last);
         if (auto removed = disk_.remove(path_of(seal_name)); !removed) return in_directory(removed.error());
     }
-    // An earlier start may have removed the seal and then failed to sync the directory.
+    // Syncs even if there was no seal, because an earlier start may have removed it without making that durable.
     if (auto synced = disk_.sync_directory(directory); !synced) return in_directory(synced.error());
     std::set<std::string> kept{seal_name};
     for (const auto& [table, log] : taken_)

@@ -23,7 +23,7 @@ private:
     /// Tracks how far into one change log anti-entropy has replicated the writes.
     struct Repairs {
         std::uint64_t through = 0;  ///< The writes before this cursor have reached all replicas.
-        std::optional<std::pair<Instant, std::uint64_t>> awaited;  ///< A time, and the log's end at that time.
+        std::optional<std::pair<Instant, std::uint64_t>> awaited;  ///< The next `through`, once repair passes the time.
     };
     bool is_repaired(Instant now, TableId table, const ChangeLog& log, std::uint64_t gap_end);
     void refuse(const port::Turn& turn, NodeId from, wire::Ref ref, const Error& error);

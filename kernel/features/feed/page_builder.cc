@@ -60,8 +60,8 @@ std::vector<std::size_t> PageBuilder::choose(std::size_t most) {
     if (!std::exchange(has_tried_held_, true)) numbers = choose_held_keys(most);
     if (!numbers.empty()) return numbers;
 
-    // Once a log's fetched records are used up and it has more, newer records of other logs wait for the next page. All
-    // replicas' records of one write then tend to fall into the same page, which delivers the key only once.
+    // No more records are chosen once any log has used up its fetched records but has more to fetch. The replicas'
+    // records of one write then tend to fall into the same page, which delivers the key only once.
     bool takes_records = true;
     using Head = std::pair<Instant, std::size_t>;
     std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
@@ -139,7 +139,7 @@ void PageBuilder::finish_snapshot(Position& position, Page& page) {
     position.snapshot_first = position.snapshot && !position.snapshot_first;
 }
 
-/// Marks the keys that were read for this lane as delivered, and returns the cursor after their records.
+/// Marks the keys read for one log's records as delivered, and returns the cursor at which that log continues.
 std::uint64_t PageBuilder::finish_lane(Lane& lane, Page& page) {
     const FetchedLog& log = *lane.log;
     (void)is_open(log.records, lane.progress, lane.passes);

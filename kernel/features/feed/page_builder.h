@@ -89,7 +89,7 @@ private:
     Bounds bounds_;
     std::vector<Lane> lanes_;  ///< One for each of Fetch::logs, followed by one for each of Fetch::held.
     bool has_tried_held_ = false;
-    std::size_t certain_ = 0;  ///< The index of a key that guarantees progress, and is kept even on a full page.
+    std::size_t certain_ = 0;  ///< The index of a key that is kept even on a full page, so that the feed advances.
     Progress listed_;
     std::deque<Key> keys_;
     std::map<View, std::size_t> numbers_;

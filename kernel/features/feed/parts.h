@@ -22,7 +22,7 @@ inline constexpr request::ReadOptions feed_reads{.both_rings = true, .writes_bac
 
 struct Parts : node::Environment, node::Metadata, node::Peers {
     request::InternalReads& reads;
-    std::function<std::optional<Instant>()> in_sync_at;  ///< See node::Storage.
+    std::function<std::optional<Instant>()> in_sync_at;  ///< When all local data was last verified on other replicas.
 };
 
 /// Rejects a call, and tells the client that it is safe to retry.

@@ -42,7 +42,7 @@ struct Snapshot {
 };
 
 struct Position {
-    std::uint64_t cluster = 0;  ///< See ledger::Agreed::origin.
+    std::uint64_t cluster = 0;  ///< The cluster's random ID (ledger::Agreed::origin).
     TableId table;
     TokenRange tokens;
     bool is_local = false;  ///< Only the members of `datacentre` are read.
@@ -50,7 +50,7 @@ struct Position {
     Epoch epoch;                  ///< The epoch whose members `logs` lists.
     std::vector<LogCursor> logs;  ///< Sorted by node.
     std::uint32_t lost_logs = 0;  ///< The number of members that have left with records that were not read.
-    /// Since all logs were last read to their ends, one replica was a quorum at some time, so one gap can hide a write.
+    /// A quorum has been a single replica since the follower last caught up, so a gap in one log can hide a write.
     bool was_unreplicated = false;
     bool needs_snapshot = false;  ///< A snapshot is due, but too many members are unreachable to begin it.
     bool is_behind = false;       ///< The last page did not reach the end of the logs.
@@ -61,7 +61,7 @@ struct Position {
     bool operator==(const Position&) const = default;
 };
 
-/// Nodes with an older protocol reject a position in which a cursor is held or bridged.
+/// The first protocol whose nodes accept a position that uses LogCursor::held or LogCursor::is_bridged.
 inline constexpr std::uint8_t protocol_of_held_cursors = 15;
 
 /// Uses the oldest format that can express the position.

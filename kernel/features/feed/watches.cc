@@ -166,7 +166,7 @@ void Watches::pump(const port::Turn& turn) {
 }
 
 void Watches::end_all(const port::Turn& turn) {
-    // The clients get a mark that matches no subscription round, so that their next wait subscribes afresh.
+    // The clients get a watch token (mark) that matches no subscription, so that their next wait subscribes afresh.
     const std::uint64_t unknown = parts_.run_id;
     for (const auto& [key, topic] : std::exchange(topics_, {}))
         for (const Waiter& waiter : topic.waiters) answer(turn, waiter.ticket, unknown, true);

@@ -1,7 +1,7 @@
 // The arithmetic of an increment, and how a request record stores its result. These functions are pure.
 //
-// A record has no field for a result, so the record of an increment uses two others. Its `time` holds the value. Its
-// fingerprint holds the outcome in bits 2 to 4, and has bits 0 and 1 clear, unlike that of a put or a remove.
+// A record has no field for a result, so an increment reuses two fields: `time` holds the counter's value, and bits 2
+// to 4 of the fingerprint hold the outcome. Bits 0 and 1 are clear, which distinguishes it from a put or a remove.
 #pragma once
 
 #include <optional>

@@ -11,12 +11,12 @@ namespace ashlar::serial {
 namespace {
 
 constexpr std::size_t past_spans_usual = 3, past_spans_max = 8, current_spans_max = 64;
-/// Each episode of a wrong clock leaves a span that is far from the others, and the true time may lie in any gap
-/// between spans. Spans this far apart are therefore merged only when there are more than `past_spans_max`.
+/// Spans this far apart are merged only if there are more than `past_spans_max`. Such gaps come from wrong clocks, and
+/// the true time may lie inside one, so a merged span could cause new request IDs to be rejected.
 constexpr Duration long_span_gap = seconds(3'600);
 /// The most bits set in a span's Bloom filter. That is about ten IDs, and gives a false positive rate of 1.6%.
 constexpr int filter_bits_max = 30;
-/// Spans that are closer than this are merged. A span also counts as current for this long after its last time.
+/// Spans closer than this are merged. A span that was in the future also stays current for this long after its end.
 constexpr Duration span_gap_least = seconds(10);
 /// An ID that is ahead of the leader's clock by less than this is ordinary skew, and does not count as from the future.
 constexpr Duration usual_client_lead = seconds(1);
@@ -176,7 +176,7 @@ void ForgottenIds::enforce_limits(std::vector<Span>& spans) const {
         return static_cast<std::size_t>(
             std::ranges::count_if(spans, [&](const Span& span) { return is_current(span) == current; }));
     };
-    // If the leader's clock has jumped ahead, the true time lies in a gap that is long for its age, so those are kept.
+    // The cost of a merge is the gap divided by its age. Long, recent gaps are kept, as the true time may be in one.
     const auto gap_for_its_age = [this](const Span& a, const Span& b) -> std::optional<double> {
         if (is_current(a) || is_current(b)) return std::nullopt;
         return static_cast<double>(b.first.us - a.last.us) /

@@ -23,9 +23,9 @@ public:
 
     /// Whether a record with this ID may have been dropped.
     bool may_hold(const RequestId& id) const { return all_.may_hold(id); }
-    /// Like may_hold(), but counts only the records of retries and of `settle`.
+    /// Like may_hold(), but only for the records left by retries and by `settle` calls, which ask for an outcome.
     bool may_hold_retry(const RequestId& id) const { return retries_.may_hold(id); }
-    /// Whether another retry with an ID from the future can be remembered without blocking other clients' writes.
+    /// Whether another retry whose ID is dated in the future may be recorded. Too many would block others' writes.
     bool has_room_for_retry_ahead() const;
 
     void add(const RequestId& id, bool was_retry);

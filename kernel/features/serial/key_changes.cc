@@ -9,14 +9,14 @@
 namespace ashlar::serial {
 namespace {
 
-/// A request ID without the mark of mark_as_timed() is assumed to hold no timestamp if it is further than this from the
-/// clock, because libraries before API version 7 choose all sixteen bytes at random.
+/// Libraries before API version 7 send fully random request IDs. An ID that lacks the mark of mark_as_timed() is
+/// therefore taken to begin with a timestamp only if that time is within this distance of the clock.
 constexpr Duration id_time_span = seconds(86'400);
-/// An unmarked ID up to this far in the future is still treated as a timestamp, since another leader's clock may agree.
+/// An unmarked ID dated up to this far ahead is remembered by its time, which a leader with a fast clock may accept.
 constexpr Duration id_lead_remembered = seconds(366 * 86'400);
 /// An entry that is further ahead of the clock than this was written under a wrong clock.
 constexpr Duration wrong_clock_lead = seconds(60);
-/// The most records of retries that an entry keeps in order to retain the last first attempt (see find_anchor()).
+/// An entry keeps its last record of a first attempt (see find_anchor()) only if at most this many records follow it.
 constexpr std::size_t anchor_distance_max = 4 * KeyChanges::records_max;
 
 bool is_marked_as_timed(const RequestId& id) {
@@ -53,7 +53,7 @@ SerialResponse serial_failure(Code code, View detail, bool may_have_landed) {
 KeyChanges::KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch,
                        const RecordHistory::Log* history)
     : entry_(latest), times_(times), forgotten_(entry_, times.now), records_(scratch), history_(history) {
-    // A value that expired before the agreed purge time is expired whatever this clock shows, as it may be purged.
+    // A value that expired before the agreed purge time may be gone elsewhere, so it expires even if this clock lags.
     if (entry_.is_over(times_.purged_before) && entry_.last_time() < times_.purged_before) expire_now();
     expire();
 }
@@ -62,7 +62,7 @@ void KeyChanges::expire() {
     if (entry_.is_over(times_.now)) expire_now();
 }
 
-/// The expiry is written, so that the value does not come back under a leader with a slower clock.
+/// Drops the value and has the entry rewritten, so that a later leader with a slower clock cannot bring the value back.
 void KeyChanges::expire_now() {
     if (std::exchange(entry_.has_value, false)) changed_ = true;
 }
@@ -73,7 +73,7 @@ SerialResponse KeyChanges::apply(const SerialRequest& asked) {
     using Noted = kit::SerialRecord::Outcome;
     if (asked.kind == Kind::get) {
         SerialResponse out = shown(Outcome::done, !asked.without_value);
-        // Reports the last writer even without a value, so a mirror can tell a removed key from a lost one. 1 is none.
+        // The last write's ID lets a mirror tell a removed key from a lost one. The value 1 means that there is none.
         if (entry_.writer > 1) out.writer = entry_.writer;
         return out;
     }
@@ -264,8 +264,8 @@ void KeyChanges::note(const SerialRequest& asked, kit::SerialRecord::Outcome out
     changed_ = true;
 }
 
-/// Returns how many of the latest records the entry must keep so that replicas can extend their RecordHistory: those of
-/// this round, and those back to the previous entry's last first attempt (find_anchor()).
+/// Returns how many of the newest records the entry must keep, so that replicas can append them to their RecordHistory.
+/// These are the records of this round, plus the earlier ones back to the last first attempt (find_anchor()).
 std::size_t KeyChanges::records_needed() const {
     const std::size_t earlier = entry_.record_count() - noted_;
     const auto anchor = find_anchor(entry_.records.substr(0, earlier * kit::SerialRecord::bytes));
@@ -302,8 +302,8 @@ Bytes KeyChanges::finish(const kit::SerialBallot& ballot) {
     forget_records();
     entry_.ballot = ballot;
     ++entry_.step;
-    // A tombstone gets a time after the current epoch's purge time. Any tombstone that may be purged is therefore from
-    // an earlier epoch, whose writes replicas no longer accept.
+    // A tombstone is dated after the current purge time, so it can be purged only in a later epoch. By then replicas
+    // reject delayed writes from this epoch, which could otherwise bring the value back.
     if (!entry_.has_value) {
         entry_.time = next_time();
         entry_.writer = std::max<std::uint64_t>(entry_.writer, 1);

@@ -7,8 +7,8 @@ namespace ashlar::serial {
 
 struct LeaderTimes {
     WallTime now{0};
-    /// The agreed purge time: every purged entry is older, and every new write is later. It never decreases, so it
-    /// stays ahead of `now` after clocks that were fast for a long time have been corrected.
+    /// The agreed time up to which tombstones may be purged. Every new write gets a later timestamp. This time never
+    /// decreases, so it can be ahead of `now` after fast clocks have been corrected.
     WallTime purged_before{0};
     /// The earliest time for a new write, because the members may later agree to purge up to this time.
     WallTime writes_from{0};

@@ -48,7 +48,7 @@ struct SerialRequest {
 struct SerialResponse {
     enum class Outcome : std::uint8_t {
         done,
-        refused,    ///< The write is not applied, because its condition failed or `settle` has ruled it out.
+        refused,    ///< Not applied: the condition failed, or a `settle` call has cancelled the write.
         failed,     ///< The request has failed with `fault`, which goes to the client.
         again,      ///< The epochs or ballots differed, so the sender should retry shortly.
         elsewhere,  ///< This node cannot lead now, so the sender should ask the next replica.

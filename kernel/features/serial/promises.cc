@@ -87,7 +87,7 @@ void SerialPromises::stop_leading(TableId table, Token token, const kit::SerialB
     if (Promised& promised = of(table, token); promised.ballot == ballot) promised.leads = false;
 }
 
-/// Whether to propose a later purge time. At most once per grace period, since a new epoch makes leaders reread keys.
+/// Whether the purge time can advance by more than a grace period. Smaller steps are not worth the cost of a new epoch.
 bool SerialPromises::wants_purge() const {
     return catalogue_.wanted_purge() > catalogue_.serial().purged_before + limits_.tombstone_grace;
 }
@@ -99,8 +99,8 @@ void SerialPromises::watch_purge_time(const Now& now) {
     purge_.was_ahead = purge_.was_ahead || purge_.lead > limits_.clock_skew;
 }
 
-/// A purge affects only entries written before it was agreed. If the purge time is ahead of the clock, new request IDs
-/// would seem to be purged, so the IDs created since this node learned of that time are exempted.
+/// If fast clocks have left the purge time in the future, new request IDs would look old enough to have been purged.
+/// IDs created since this node learned that purge time cannot have been purged, so they are exempted.
 LeaderTimes SerialPromises::times(const Now& now, WallTime purged_before) {
     watch_purge_time(now);
     LeaderTimes out{now.wall, purged_before, catalogue_.tombstones_from()};
@@ -120,9 +120,9 @@ std::string SerialPromises::problem() const {
 void SerialPromises::pump(const port::Turn& turn) {
     watch_purge_time(turn.now);
     if (catalogue_.wanted_purge() > turn.now.wall) catalogue_.withdraw_purge();
-    // The ranges stay marked as missing until the new epoch, so that a restart does not forget the loss.
+    // After a data loss, ranges stay marked as missing until a new epoch begins, so that a restart remembers the loss.
     missing_.hold(catalogue_.serial().any && has_lost());
-    // No new epoch is needed if there is no serial table, and so no promise, and no range is missing any more.
+    // Without serial tables no Paxos promise can have been lost, so a repaired data loss needs no new epoch.
     if (!catalogue_.serial().any && !missing_.any()) {
         may_have_lost_ = false;
         losses_seen_ = missing_.losses();
@@ -134,7 +134,7 @@ void SerialPromises::pump(const port::Turn& turn) {
         losses_seen_ = losses;
     };
     propose_at_ = turn.now.steady + propose_pause;
-    // A node that is not a metadata voter serves no reads yet, and needs a new epoch before it does anyway.
+    // A node that cannot vote on metadata proposes nothing. It will serve reads only in a later epoch anyway.
     if (!std::ranges::binary_search(changes_.state().agreed.voters(), catalogue_.self())) return make_up();
     if (!has_lost() && !has_turn_(turn.now.steady, purge_wanted_at_)) return;
     is_proposing_ = true;

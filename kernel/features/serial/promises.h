@@ -42,7 +42,7 @@ public:
     /// Gives up `ballot`, because a replica has promised a higher round or a write under it was not confirmed.
     void stop_leading(TableId table, Token token, const kit::SerialBallot& ballot, std::uint64_t round_seen = 0);
 
-    /// Returns the time limits for judging the requests of a round that began with the purge time `purged_before`.
+    /// Returns the times against which a Paxos round checks request IDs. `purged_before` is the round's purge time.
     LeaderTimes times(const Now& now, WallTime purged_before);
     /// Returns a warning for the status if the agreed purge time is ahead of the clock, or else an empty string.
     std::string problem() const;

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t record_bytes = kit::SerialRecord::bytes;
 
-/// Extends `log` with an entry's `records`, joining them at the log's anchor. Returns false if `records` lacks it.
+/// Appends the `records` that follow the log's last first attempt (find_anchor()). Returns false if they lack it.
 bool extend_log(Bytes& log, View records) {
     const std::optional<std::size_t> anchor = find_anchor(log);
     if (!anchor) return false;

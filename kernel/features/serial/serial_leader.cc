@@ -10,7 +10,7 @@ namespace {
 
 /// The leader sends Outcome::working this often, so that the node that forwarded a request does not consider it silent.
 constexpr Duration working_every{SilentNodes::after.us / 2};
-/// If a step takes longer, as in a network partition, Outcome::working stops so that another replica tries to lead.
+/// After a step has taken this long, the leader stops sending Outcome::working, so that another replica takes over.
 constexpr Duration working_most = seconds(1);
 /// The longest timeout that this node accepts for a request from another node.
 constexpr Duration serial_left_most = seconds(3600);
@@ -124,7 +124,7 @@ void SerialLeader::begin_step(const port::Turn& turn, Round& round, Step step) {
     round.votes.next_step();
     const Duration first =
         step == Step::confirming ? std::min(parts_.limits.speculative_read_after, working_every) : working_every;
-    // The other steps keep the timer, so that a series of quick steps does not delay the Outcome::working messages.
+    // Only these two steps restart the timer, or a series of quick steps would keep postponing Outcome::working.
     if (step == Step::confirming || step == Step::looking_up)
         looks_.set(round.id.index, std::min(turn.now.steady + first, round.until));
 }

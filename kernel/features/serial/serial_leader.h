@@ -1,6 +1,6 @@
 // The leader of a serial table's keys. It serves all requests that are waiting for a key in one round:
 //
-// 1. It looks up its own entry, which is the latest if it has the leader's ballot or was found stored under it.
+// 1. It looks up its own entry. That is the latest if it was written, or found on all replicas, under this ballot.
 // 2. Otherwise it reads the replicas, which promise its ballot. The highest entry in a majority is the latest.
 // 3. It applies the requests (key_changes.h), and writes the result to a majority. If nothing has changed and the
 //    latest entry is known to be durable, a majority only has to confirm the ballot.
@@ -67,8 +67,8 @@ private:
         Bytes key;
         std::vector<Asked> waiting, served;
         kit::SerialBallot ballot;
-        Epoch owned_since;       ///< Agreed::owned_since in the ballot's epoch.
-        WallTime purged_before;  ///< Agreed::purged_before in the ballot's epoch.
+        Epoch owned_since;       ///< The epoch since which the key has had its replicas, as of this ballot.
+        WallTime purged_before;  ///< The time up to which tombstones may be purged, as of this ballot.
         Step step = Step::looking_up;
         std::uint32_t number = 0;  ///< Identifies the step, so that responses to earlier steps are ignored.
         Instant step_began, until;

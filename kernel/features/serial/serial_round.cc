@@ -93,7 +93,7 @@ void SerialLeader::note_failure(Round& round, Voter& voter, const Error& error) 
 
 void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_complete) {
     begin_step(turn, round, Step::reading);
-    // A read can skip rewriting the entry only if all replicas have synced it, so only read-only rounds ask for that.
+    // If all replicas have synced the entry, a get need not rewrite it. Rounds with writes rewrite it in any case.
     const bool only_reads = std::ranges::all_of(
         round.served, [](const Asked& asked) { return asked.request.kind == SerialRequest::Kind::get; });
     const bool wants_sync = only_reads && !round.latest.empty();
@@ -116,7 +116,7 @@ void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_com
 
 void SerialLeader::confirm(const port::Turn& turn, Round& round) {
     begin_step(turn, round, Step::confirming);
-    // This node promised the ballot after these requests had arrived, so its own vote counts.
+    // This node's own vote needs no message, because it renewed its promise after these requests had arrived.
     own_vote(round).state = Voter::State::yes;
     count_votes(turn, round);
 }
@@ -203,12 +203,12 @@ void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
     give_up(turn, round, error);
 }
 
-/// Finishes the read step. A majority may hold its entry only as anti-entropy copies, while another replica holds a
-/// later leader's entry that the next leader could find instead. An entry is therefore returned without being rewritten
-/// only if all replicas hold it, and no former replica can supply a later one. An absent key is never rewritten,
-/// because a write that turns up later cannot have been read before.
+/// Finishes the read step. The latest entry is normally written back first: a majority may hold it only through
+/// anti-entropy, and the next leader could then find a newer entry on another replica. The write is skipped if all
+/// replicas hold the entry and no former replica can have a newer one. It is also skipped for an absent key, because no
+/// client can have read a write that turns up later.
 void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
-    // Waits briefly for all replicas, even for a write, since one on an outdated disk may not know that it lacks data.
+    // Waits briefly for more than a majority, because a replica on an outdated disk may lack data without knowing it.
     const bool waits = std::ranges::any_of(round.votes.voters, [&](const Voter& voter) {
         return voter.state == Voter::State::asked && turn.now.steady < round.step_began + SilentNodes::after &&
                !parts_.silent.is(voter.node, turn.now.steady);

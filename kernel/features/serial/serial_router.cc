@@ -43,8 +43,8 @@ std::uint64_t SerialRouter::draw() {
     return kit::hash64(View(reinterpret_cast<const char*>(&draws_), sizeof draws_), run_id_);
 }
 
-/// Chooses the leader among the replicas not asked since the last pause: the first that accepts writes, or else one
-/// that may still serve reads.
+/// Chooses the replica to ask to lead, skipping those that are down or were asked since the last backoff. The first
+/// responsive one that accepts writes is preferred. Otherwise the first one is chosen, since it may still serve reads.
 NodeId SerialRouter::choose(const port::Turn& turn, const Operation& op, const tables::ServedTable& table) const {
     const Walk& walk = table.placement->walk(op.token);
     NodeId second;

@@ -13,8 +13,8 @@
 
 namespace ashlar::serial {
 
-/// Returns the TTL with which a value was written, if it can be inferred. The leader makes the expiry time and the
-/// write time differ by whole milliseconds only if both come from one reading of its clock.
+/// Returns the TTL with which a value was written, or nothing if that is unknown. The leader signals a known TTL by
+/// making the expiry time and the write time differ by a whole number of milliseconds.
 inline std::optional<Duration> written_ttl(const kit::SerialEntry& entry) {
     if (!entry.has_value || entry.expires <= entry.time) return std::nullopt;
     const Duration ttl{entry.expires.us - entry.time.us};

@@ -285,7 +285,7 @@ std::size_t Connection::refuse_all(View frame, std::size_t frame_bytes) {
 }
 
 void Connection::end_of_input() {
-    // An I/O thread may report the end-of-file in the same turn as the request, before the rejection has been sent.
+    // A rejected client is closed only once its error is sent. With an I/O thread, the error may still be in out_.
     if (is_.refused && slots_.empty() && (threaded_ == nullptr || out_.empty())) return close(CloseReason::refused);
     is_.ended = true;
     // The client closed its sending side: answer its pending requests, then close.

@@ -53,8 +53,8 @@ public:
         write(slot_buffer(slot));
         finish_slot(slot);
     }
-    /// Counts the connection among those with calls that wait for a write, such as watches. If their limit has been
-    /// reached, the caller must answer the call with the returned error, and the connection then closes.
+    /// Admits a call that waits for a write, such as a watch. Fails if too many connections make such calls. The caller
+    /// must then answer the call with the returned error, and the connection closes.
     Result<void> admit_wait(port::Call call);
     const port::User& user() const { return user_; }
     /// Records the name of the client library, which the client sends in its `hello` call.

@@ -75,8 +75,8 @@ bool Connection::send_to_thread() {
     sent_ += taken;
     listener_.sent(taken);
     if (taken != 0) moments_.active = listener_.shared().reactor.now().steady;
-    // Return false, to wait until the thread has sent everything, if the connection is about to close, or if the thread
-    // holds so many bytes that the memory budget must be updated when they are freed.
+    // Returning false makes the connection wait until the thread has sent everything. That is needed before closing,
+    // and when the thread holds many bytes, so that the memory budget is updated once they are freed.
     const bool ends = (is_.ended || is_.refused) && slots_.empty();
     return sent_ == out_.size() && threaded_->unsent() <= (ends ? 0 : io_send_window / 4);
 }

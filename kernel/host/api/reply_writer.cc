@@ -26,7 +26,7 @@ void encode_either(const ReplyTo& to, const port::Reply& reply, Bytes& out) {
         encode_reply(to, reply, out);
 }
 
-/// Returns the items of a reply that is too large. Those that do not fit into one frame fail with `failure`.
+/// Shrinks an oversized reply to one frame, by replacing the values of the items that do not fit with `failure`.
 std::vector<port::ReplyItem> as_many_as_fit(std::span<const port::ReplyItem> items, const port::Failure& failure) {
     std::vector<port::ReplyItem> out(items.begin(), items.end());
     std::size_t used = 0;

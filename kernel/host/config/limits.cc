@@ -56,7 +56,7 @@ ListenerLimits admin_limits(const Config& config) {
 PeerLimits peer_limits(const Config& config) {
     PeerLimits out = configured_limits(config);
     out.connections_per_address = out.connections / 4;
-    // A send queue may grow only to the size of the budget's free part, so a full queue needs twice its size in budget.
+    // One send queue may use only as much of the shared budget as it leaves free, so the budget must fit two queues.
     out.all_queues_bytes = std::max(out.all_queues_bytes, 2 * out.queue_bytes);
     return out;
 }

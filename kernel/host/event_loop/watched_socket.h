@@ -16,7 +16,7 @@ public:
     WatchedSocket(const WatchedSocket&) = delete;
     WatchedSocket& operator=(const WatchedSocket&) = delete;
 
-    /// Takes over a socket with no pending Asio operation. Data that is already there is reported. False on failure.
+    /// Takes over a socket that has no pending Asio operation, including its unread data. Returns false on failure.
     bool open(boost::asio::ip::tcp::socket& from) {
         boost::system::error_code error;
         socket_ = FileDescriptor(from.release(error));

@@ -10,10 +10,10 @@ namespace {
 constexpr std::uint64_t samples_per_decision = 256;
 /// One request may ask for its block several times. A repetition within this many samples is therefore not counted.
 constexpr std::uint32_t repeat_samples = 8;
-/// More repetitions than this without any miss come from a small working set, and count as hits.
+/// After this many quick rereads without a miss, the working set must be small, so further rereads count as hits.
 constexpr std::uint64_t repeats_max = 16;
 constexpr std::uint32_t sample_mask = 0xfff;
-/// The bypass begins below the first hit rate and ends at the second.
+/// The page cache is bypassed once its predicted hit rate falls below 20%, until that rate reaches 30% again.
 constexpr std::uint64_t bypass_below_percent = 20, bypass_until_percent = 30;
 
 }  // namespace
@@ -26,7 +26,7 @@ void PageCacheBypass::configure(DirectReads mode, std::uint64_t memory_bytes) {
 bool PageCacheBypass::is_active() const {
     const DirectReads mode = mode_.load(std::memory_order_relaxed);
     if (mode != DirectReads::automatic) return mode == DirectReads::always;
-    // The prediction ignores that files enter the page cache when they are written, which matters if most of them fit.
+    // The files must also exceed twice the memory. Smaller ones often stay cached from when they were written.
     return are_hits_rare_.load(std::memory_order_relaxed) &&
            file_bytes_.load(std::memory_order_relaxed) / 2 > memory_bytes_;
 }

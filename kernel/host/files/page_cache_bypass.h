@@ -38,7 +38,7 @@ private:
     std::atomic<std::uint64_t> file_bytes_{0};
     std::array<std::atomic<std::uint32_t>, slot_count> slots_{};  ///< Fingerprints of the simulated cache's blocks.
     std::atomic<std::uint64_t> samples_{0};
-    std::atomic<std::uint64_t> hits_{0};  ///< Among the samples since the last decision.
+    std::atomic<std::uint64_t> hits_{0};  ///< The simulated cache's hits since the last decision.
     std::atomic<std::uint64_t> repeats_{0};
     std::atomic<bool> are_hits_rare_{false};
 };

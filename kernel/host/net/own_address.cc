@@ -89,7 +89,7 @@ bool SeedRoutes::find(const std::vector<std::string>& seeds) {
         bool is_known = false;
         bool is_own = false;
         for (const std::string& there : addresses ? *addresses : std::vector<std::string>()) {
-            // A seed that is this node does not count as a route, because its name resolves to all local addresses.
+            // A seed that is this node itself is not counted, because it says nothing about routes to other machines.
             if (const auto at = std::ranges::find(own_, there); at != own_.end()) {
                 is_seed_[static_cast<std::size_t>(at - own_.begin())] = is_own = true;
                 continue;

@@ -22,7 +22,7 @@ enum class Stage : std::uint8_t {
     filling_page,     ///< ScanCoordinator waits for the segments of this page.
     reading_segment,  ///< ScanCoordinator waits for a quorum of replicas for this segment.
     forwarded,        ///< Forwarder waits for the node that coordinates the write.
-    awaiting_start,   ///< Another node has forwarded the write, and may still choose a different coordinator.
+    awaiting_start,   ///< This node waits for the forwarding node to confirm it as the write's coordinator.
     with_leader,      ///< The TableProtocol waits for the key's leader, or pauses before it asks again.
 };
 

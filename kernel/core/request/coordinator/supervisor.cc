@@ -34,7 +34,7 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
         return repeat_stage(turn, id);
     }
     if (op.reading.count_returned_at <= turn.now.steady) {
-        // The other replicas have not responded in time, so recently restarted replicas count after all.
+        // Other replicas were too slow, so recently restarted replicas, which may be stale, now count towards R.
         op.reading.count_returned_at = port::never;
         ops_.note_pending(turn, op);
         if (op.stage() == Stage::reading && ops_.count_returned(op))
@@ -71,7 +71,7 @@ void Supervisor::speculate(const port::Turn& turn, Operation& op) {
     parts_.reads.speculate(turn, op, target);
 }
 
-/// Continues without a replica that has not responded for `silent_after`, if the stage offers a way to do so.
+/// Stops waiting for a node that is silent for `silent_after`, and sends the read or write to other replicas instead.
 void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op) {
     ReplicaRequest* ask = ops_.next_silent(op);
     if (ask == nullptr || turn.now.steady < ask->sent + silent_after) return;
@@ -112,7 +112,7 @@ void Supervisor::lost(const port::Turn& turn, NodeId peer, TableProtocol* protoc
 }
 
 void Supervisor::ring_changed(const port::Turn& turn) {
-    // Forgets the latencies of dropped tables. Any that a late response adds again are removed at the next change.
+    // Drops the latency statistics of dropped tables. If a late response recreates them, the next call drops them.
     ops_.timings().forget([this](TableId table) { return context_.catalogue.find(table) == nullptr; });
     for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
         Operation* op = ops_.find(ops_.tenant(index));
@@ -157,8 +157,8 @@ void Supervisor::report_unanswered(const port::Turn& turn, const Operation& op) 
         const Duration waited = turn.now.steady - ask.sent;
         const bool is_read =
             op.stage() == Stage::reading || op.stage() == Stage::deciding || op.stage() == Stage::reading_segment;
-        // The time waited so far is recorded as a latency, or else only fast responses would be measured. Replicas that
-        // have been silent ever since are left out: a hung one would delay speculative reads more and more.
+        // Records the wait so far as a latency sample, or only fast responses would be measured. A replica that has
+        // sent nothing since the request may be hung, and is skipped: it would inflate the speculation delay.
         if (is_read && ask.sent <= members_.heard(ask.target.node))
             ops_.timings().replica(op.table, Operations::read_kind(op), waited);
         // A timeout counts against the replica only after `silent_after`, since the client's deadline may be short.

@@ -24,10 +24,10 @@ public:
 
     /// Handles an operation whose timer, which Operations::park() has set, is due.
     void look_at(const port::Turn& turn, base::SlotId id);
-    /// Fails the unanswered requests to a node whose connection has broken. `protocol` is null if the node has none.
+    /// Fails the unanswered requests to a peer whose connection broke. `protocol` serves serial tables, or is null.
     void lost(const port::Turn& turn, NodeId peer, TableProtocol* protocol);
-    /// Restarts every read and write whose partition has changed its replicas or its stage of a move. A response, even
-    /// this node's own, counts only for the replica set for which it was requested.
+    /// Restarts each read and write whose partition has new replicas or has entered another stage of rebalancing. The
+    /// responses so far are discarded, because they belong to a quorum of the previous replica set.
     void ring_changed(const port::Turn& turn);
     /// Reports the replicas that an ending operation still waits for to the latency tracker and the failure detector.
     void report_unanswered(const port::Turn& turn, const Operation& op);

@@ -8,7 +8,7 @@
 namespace ashlar::request {
 namespace {
 
-/// The protocol that all nodes need for touches. Older nodes would prefer an expired copy to one with an extended TTL.
+/// TTL-extending gets need this protocol on all nodes, since older nodes prefer an expired copy to an extended one.
 constexpr std::uint8_t protocol_of_touches = 11;
 
 bool expires_before(const Reading& reading, WallTime until) {
@@ -16,7 +16,7 @@ bool expires_before(const Reading& reading, WallTime until) {
     return std::ranges::any_of(values, [until](const Version& v) { return v.expires.us != 0 && v.expires < until; });
 }
 
-/// Whether all replicas that were counted hold exactly the entry that was read.
+/// Whether every replica that responded successfully holds exactly the merged entry that the read produced.
 bool is_held_by_all(const Operation& op) {
     return op.asks.size() < 2 || std::ranges::all_of(op.asks, [&op](const ReplicaRequest& ask) {
                return ask.state != ReplicaRequest::State::yes || ask.hash == op.reading.gathered_hash;
@@ -38,7 +38,7 @@ bool Touch::prepare(const port::Turn& turn, Operation& op, View entry, const Rea
     tables::ServedTable& table = context_.catalogue.at(op.table);
     const WallTime least = turn.now.wall + op.touch;
     const bool is_due = expires_before(reading, least);
-    // If the replicas differ, an earlier touch may be incomplete, so the expiry is rewritten before it is reported.
+    // If replicas differ, an earlier TTL extension may have missed the write quorum, so the entry is written again.
     const bool is_unsure = !is_held_by_all(op) && expires_before(reading, WallTime{INT64_MAX});
     if (!is_due && !is_unsure) return false;
     auto needs = table.placement->write_needs(table.table->write, op.token);
@@ -47,7 +47,7 @@ bool Touch::prepare(const port::Turn& turn, Operation& op, View entry, const Rea
         if (is_due) missed_.add();
         return false;
     }
-    // Adds an extra quarter of the duration, so that a constantly read value is rewritten only once per quarter.
+    // Sets 125% of the requested TTL, so that further gets need no write until the extra 25% has passed.
     const tables::RequestRecords records(entry);
     const Bytes later =
         is_due ? kit::with_expiry(records.plain(), turn.now.wall, least + Duration{op.touch.us / 4}) : Bytes();
@@ -81,7 +81,7 @@ void Touch::reply(const port::Turn& turn, Operation& op, bool is_stored) {
     const Result<void> opened =
         table == nullptr ? Result<void>(table_dropped())
                          : table->resolver.resolver->read(is_stored ? op.value : op.gathered, op.touched_at, reading_);
-    // The reply reports what the write achieved. A failed write promises no durability.
+    // Reports the replica counts of the write, not of the read. If the write failed, no replica counts as synced.
     port::Achieved achieved = op.quorum.achieved();
     achieved.merged = opened && reading_.values > 1;
     if (!is_stored) achieved.synced = 0;

@@ -18,7 +18,7 @@ public:
 
     /// Turns a get that has read `entry` into a write of `op.value`. Returns false if nothing is to be written.
     bool prepare(const port::Turn& turn, Operation& op, View entry, const Reading& reading);
-    /// Turns a read of `entry` into a write of it.
+    /// Turns a read into a write that sends `entry` back to the replicas unchanged (ReadOptions::writes_back).
     Result<void> prepare_write_back(const port::Turn& turn, Operation& op, View entry);
     /// Answers the get once its write has succeeded or failed.
     void reply(const port::Turn& turn, Operation& op, bool is_stored);

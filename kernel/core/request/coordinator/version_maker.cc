@@ -13,8 +13,8 @@
 namespace ashlar::request {
 namespace {
 
-/// A put without a context normally skips reading the stored entry from disk, but not after this many puts in a row
-/// have skipped it. limits.siblings_refuse is therefore enforced even for a key that gets only such puts.
+/// After this many puts without a context have skipped reading the stored entry from disk, the next put reads it.
+/// Otherwise a key that gets only such puts could gain siblings beyond limits.siblings_refuse.
 constexpr std::uint32_t unseen_puts_most = 15;
 /// The space that an entry needs for its key, its context and the metadata of its versions.
 constexpr std::uint64_t entry_head_room = 64 * 1024;
@@ -31,15 +31,15 @@ Change change_of(const Operation& op, const Now& now) {
     return change;
 }
 
-/// Whether a restored value without a context is older than a stored version or tombstone. Under last-write-wins, the
-/// resolver decides that itself.
+/// Whether this write restores an old value with its original timestamp, has no context, and is older than a stored
+/// version or tombstone. Always false under last-write-wins, where the resolver compares the timestamps.
 bool is_outdated(const Operation& op, const tables::ServedTable& table, const Reading& held) {
     return op.written_at.us != 0 && saw_nothing(op.seen) && !table.resolver.stamps_decide() &&
            tables::latest_of(held) > op.written_at;
 }
 
-/// Whether the client's context `seen` covers all stored versions of this writer ID (actor). `reading` shows only one
-/// copy of a write that two coordinators applied, so the raw entry `held` is searched for hidden copies too.
+/// Whether the client's context `seen` covers every stored version that `actor` wrote. The decoded `reading` hides
+/// duplicates of a retried write, so the raw entry `held` is checked as well.
 bool all_of_actor_seen(const Reading& reading, View held, const Actor& actor, View seen) {
     const auto is_unseen = [&](const Dot& dot) { return dot.actor == actor && !kit::context_holds(seen, dot); };
     if (std::ranges::any_of(reading.versions, is_unseen, &Version::dot)) return false;
@@ -56,7 +56,7 @@ bool has_seen_all(const Operation& op, const tables::ServedTable& table, View he
     return plain && !saw_nothing(op.seen) && kit::EntryWalk(kit::without_records(held)).context() == View(op.seen);
 }
 
-/// Returns the actor's newest dot, which is the one that a resolver with per-key counters has just chosen.
+/// Returns this writer's highest dot in the entry. With per-key counters, that is the dot of the version just created.
 Dot newest_of(const Actor& actor, const Reading& reading) {
     Dot newest{actor, 0};
     for (const Version& version : reading.versions) {
@@ -105,7 +105,7 @@ void VersionMaker::resend(const port::Turn& turn, Operation& op) {
 
 VersionMaker::Lookup VersionMaker::lookup_for(const port::Turn& turn, const Operation& op,
                                               const tables::ServedTable& table) const {
-    // A remove must report whether there was a value, and finishing a forwarded write needs the stored copy.
+    // A remove must report whether a value existed, and a write applied elsewhere is replicated from the stored entry.
     if (op.call == port::Call::remove || op.forwarding.only_finishes) return Lookup::required;
     if (table.resolver.resolver->needs_held(change_of(op, turn.now))) return Lookup::required;
     // A table that is over its quota accepts only writes that are no larger than what they replace.
@@ -115,16 +115,16 @@ VersionMaker::Lookup VersionMaker::lookup_for(const port::Turn& turn, const Oper
     // No lookup is needed if the context says what the put replaces, and the put cannot be a retry.
     if (op.has_context() && !op.may_be_made()) return Lookup::none;
     if (op.may_be_made() && retries_.may_have_forgotten(turn.now.steady)) return Lookup::required;
-    // A restored value must not replace a newer one.
+    // A value that is restored with its original timestamp must not replace a newer stored value.
     if (op.written_at.us != 0) return Lookup::required;
     const bool may_be_crowded = unseen_puts_ >= unseen_puts_most || crowded_.has(op.table, op.key);
     return may_be_crowded ? Lookup::required : Lookup::if_in_memory;
 }
 
-/// Records this node's state at the start of a lookup, since the result may arrive after other writes or a new ring.
+/// Records what this node is known to hold as the lookup starts. Writes or a ring change may occur before it ends.
 void VersionMaker::note_lookup(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
-    // A replica holds every version with its current writer ID (actor), because it writes its own copy first and takes
-    // a new ID whenever it gains partitions.
+    // A replica that serves reads holds all versions that it has created under its current writer ID. It stores each
+    // version locally first, and switches to a new ID whenever it gains partitions.
     op.lookup.complete_through = context_.catalogue.is_read_here(table, op.token) ? dots_.last() : 0;
     op.lookup.past.reset();
     if (context_.catalogue.answers_for(table, TokenRange{op.token, op.token}))
@@ -186,7 +186,7 @@ Result<void> VersionMaker::admit_sibling(const Operation& op, const Reading& rea
     return {};
 }
 
-/// Builds the change with its timestamp. A tombstone is never dated into a period whose tombstones may be purged.
+/// Builds the timestamped change. A tombstone gets a time late enough that it is not purged before it has spread.
 Change VersionMaker::stamped_change(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
     Change change = change_of(op, turn.now);
     if (const WallTime least = context_.catalogue.tombstones_from();
@@ -241,7 +241,7 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
         if (saw_nothing(op.seen) && !table->resolver.stamps_decide())
             if (auto admitted = admit_sibling(op, reading, stored); !admitted) return refuse(admitted.error());
         if (is_outdated(op, *table, reading)) {
-            // The restored value is too old. The stored entry is replicated instead, and the context is empty.
+            // The value being restored is older than the stored entry, which is therefore replicated instead.
             op.writing.made = reading.versions.front().dot;
             return writes_.begin(turn, op, stored);
         }

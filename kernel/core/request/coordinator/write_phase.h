@@ -18,7 +18,7 @@ public:
           touch_(touch) {}
 
     void begin(const port::Turn& turn, Operation& op, View entry);
-    /// Replaces begin() for a write that its only replica, this node, has already applied as `sequence`.
+    /// Like begin(), when this node is the only replica and has already applied the write as engine `sequence`.
     void confirm(const port::Turn& turn, Operation& op, Sequence sequence);
     void hear(const port::Turn& turn, NodeId from, const wire::WriteResponse& answer);
     /// Counts a replica's response, unless none is expected from that replica.

@@ -17,18 +17,18 @@ namespace ashlar::request {
 struct LocalRead {
     base::SlotId name;
     EntryKey key;
-    bool may_wait = true;  ///< If false, the read does not go to the disk.
-    bool complete = true;  ///< Whether this node held the whole range when it was asked. It is copied to the result.
+    bool may_wait = true;         ///< If false, the read does not go to the disk.
+    bool complete = true;         ///< Whether this node has all data of the key's range. Copied to the result.
     Instant until = port::never;  ///< The deadline, after which no result is needed.
-    bool returned = false;        ///< Copied to the result.
-    bool is_lookup = false;       ///< Copied to the result, because another read with this name may be pending.
+    bool returned = false;        ///< Copied to LocalReadResult::returned.
+    bool is_lookup = false;       ///< Copied to the result, to tell a write's own lookup from a quorum read.
 };
 struct LocalReadResult {
     bool ok = true;
     Error error;
     View entry;              ///< Empty if the key has no entry. It is valid until the next call to the replica.
-    bool complete = true;    ///< The replica holds the whole range. Otherwise its response does not count.
-    std::uint64_t hash = 0;  ///< The entry's hash if another node sent it, or 0 if there is no entry or no hash.
+    bool complete = true;    ///< The replica has all data of the key's range, so its response counts towards R.
+    std::uint64_t hash = 0;  ///< The entry's hash as reported by a remote replica, or 0 if there is none.
     bool returned = false;   ///< The replica was down recently, and may await hints (handoff/awaited_hints.h).
     bool is_lookup = false;
     Instant began{0};  ///< For Listener::read_done(), when the read was handed to a worker thread.
@@ -45,7 +45,7 @@ struct LocalWrite {
     View entry;
     Sync sync = Sync::always;  ///< Never Sync::table_default.
     NodeId absent;             ///< If set, the entry is also stored as a hint for this replica, in the same batch.
-    Sequence seen = 0;         ///< For StorageEngine::apply_update(), or 0 if the entry may not cover the stored one.
+    Sequence seen = 0;         ///< The engine's sequence number when the entry being updated was read, or 0.
 };
 struct LocalWriteResult {
     bool ok = true;

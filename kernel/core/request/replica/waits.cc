@@ -12,7 +12,7 @@ void Waits::add(Instant since, const wire::Wait& wait) {
         longest_ = wait;
 }
 
-/// Splits the time since `since` into the other node's reported waits, a stall of this node, and the cause `rest`.
+/// Records a wait that began at `since`. Time not explained by `theirs` or by a local stall gets the cause in `rest`.
 void Waits::note_long(const port::Turn& turn, Instant since, wire::Wait rest, const wire::Waited& theirs) {
     const Duration whole = turn.now.steady - since;
     // Usually the other node reports no wait and there was no stall.

@@ -1,4 +1,4 @@
-// Remembers the longest wait of one request, on its coordinator, on a replica or on the leader of a serial table.
+// Tracks the longest wait of one request, such as for the disk or the network, so that the slow log can name the cause.
 //
 // All times are those of the current turn, so nothing here reads a clock. Waits of up to a millisecond are ignored at
 // the cost of one comparison. Consecutive waits for the same thing add up. The part of a wait during which this node's

@@ -6,7 +6,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Both key bounds are sent with each request to a replica. If they exceed this size, the coordinator filters instead.
+/// Key bounds above this size are not sent to the replicas, and the coordinator filters the scanned keys instead.
 constexpr std::size_t bounds_bytes_max = 1024 * 1024;
 
 /// Returns the lowest key above all keys with this prefix, or an empty string if there is none.
@@ -17,8 +17,8 @@ Bytes above_prefix(View prefix) {
     return out;
 }
 
-/// Returns a key just below `key`, because scans resume after a key. No exact predecessor exists, so a few unlikely
-/// keys may lie in between.
+/// Returns a key that sorts just before `key`, so that a scan that resumes after the result includes `key`. Byte
+/// strings have no exact predecessor, so a few unlikely keys may sort between the two.
 Bytes just_below(View key) {
     constexpr std::size_t filled = 32;
     Bytes out(key);

@@ -20,7 +20,7 @@ class RangePart {
 public:
     std::vector<wire::ScanLine> lines;  ///< The entries. Their bytes are in `blocks_`, and survive a move.
     bool more = false;
-    std::uint64_t hash = 0;  ///< The hash of the entries. If they are kept, it is computed only when needed.
+    std::uint64_t hash = 0;  ///< The hash of the entries. If `lines` holds them, it is computed on demand.
 
     /// Appends a copy of an entry to `lines`.
     void keep(const wire::ScanLine& line);
@@ -43,7 +43,7 @@ struct RangeQuery {
     std::uint32_t entries_max = 0;
     std::uint64_t bytes_max = 0;
     bool is_list = false;      ///< The scan reads only contiguous keys (key_window.h).
-    Bytes stop = {};           ///< If not empty, the bound at which a list ends (is_behind_stop()).
+    Bytes stop = {};           ///< If not empty, the key at which a scan with `is_list` ends.
     bool only_digest = false;  ///< Only the hash of the entries and the first key are returned.
 };
 

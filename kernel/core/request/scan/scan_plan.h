@@ -57,7 +57,7 @@ public:
     ScannedEntries& entries() { return entries_; }
     /// Returns where the next page begins, or nullopt if the scan is finished.
     const std::optional<Page>& next() const { return next_; }
-    /// Returns the weakest replica counts among the page's segments.
+    /// Returns the replica counts to report for the page, which are the worst among its segments.
     const port::Achieved& achieved() const { return achieved_; }
 
     const std::deque<Segment>& segments() const { return segments_; }
@@ -80,7 +80,7 @@ private:
     std::optional<Page> next_;    ///< Where the scan continues after the entries that were added.
     std::optional<Page> beyond_;  ///< Where the scan continues after all planned segments.
     std::deque<Segment> segments_;
-    std::uint64_t done_ = 0;  ///< The number of segments added to the page, and the `place` of the next.
+    std::uint64_t done_ = 0;  ///< The number of segments that have been added to the page.
     bool moved_ = false;
 };
 

@@ -6,7 +6,7 @@ namespace ashlar::request {
 namespace {
 
 constexpr Duration retry_pause = seconds(1);
-/// Every renewal is gossiped to all members, so the nodes of a larger cluster renew less often.
+/// Each renewal of the counter lease is gossiped to all members, so nodes of a larger cluster renew less often.
 constexpr Duration renewal_interval_per_member = seconds(5);
 constexpr Duration renewal_interval_min = seconds(30);
 
@@ -22,8 +22,8 @@ DotCounters::DotCounters(ledger::Changes& changes, Epoch heard) : changes_(chang
 Actor DotCounters::actor(bool per_key_counters) const {
     const ledger::State& state = changes_.state();
     if (per_key_counters) return Actor{state.node, state.keyed_life(), 0};
-    // If the disk is an outdated copy, vector clocks may already cover the writer IDs of all epochs that it knows, and
-    // would hide new versions. Until it has caught up, the node uses the latest epoch that others have reported.
+    // A node on an outdated disk copy could reuse a writer ID that vector clocks already cover, which would hide its
+    // new versions. Until it has caught up, it therefore builds the ID from the latest epoch that its peers reported.
     const Epoch from = state.agreed.epoch() < heard_ ? heard_ : state.agreed.named_from;
     constexpr std::uint64_t most = 0xffff'ffff;
     return Actor{state.node, state.incarnation, static_cast<std::uint32_t>(std::min(from.value, most))};

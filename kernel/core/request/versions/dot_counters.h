@@ -5,9 +5,9 @@
 // been used (node/first_start.h). A lease is renewed when half of it is used. If the node metadata cannot be written
 // before the lease runs out, writes are rejected, so no dot is ever issued twice. Event loop only.
 //
-// Other members remember the lease, and use it to recognise an outdated copy of this node's disk. The lease is
-// therefore also raised after the node has issued a counter or stored any write, well before a tombstone among those
-// writes can be purged.
+// Other members remember this node's lease, so a lower lease reveals that the node was started from an outdated copy of
+// its disk. For that to work, any write also raises the lease soon afterwards, well before a tombstone that the copy
+// lacks can be purged.
 #pragma once
 
 #include <optional>
@@ -28,7 +28,7 @@ public:
     void hold(bool is_held) { is_held_ = is_held; }
     /// Returns the next counter, or nullopt if the lease is used up or issuing is suspended.
     std::optional<std::uint64_t> take();
-    /// The last counter issued, or possibly issued before this start.
+    /// The last counter issued. Right after a crash, it is the highest counter that may have been issued.
     std::uint64_t last() const { return used_; }
     /// Returns the end of the lease. No version that this node has created has a higher counter.
     std::uint64_t leased() const { return leased_; }
@@ -36,12 +36,12 @@ public:
     /// start. Otherwise it changes when the node loses versions that it created (ledger::forget_held), and when
     /// ledger::Agreed::named_from advances.
     Actor actor(bool per_key_counters) const;
-    /// Returns the highest epoch that any writer ID (actor) can contain, as far as this node knows.
+    /// Returns the agreed epoch that nodes currently include in their writer IDs for vector clocks.
     Epoch named_from() const { return changes_.state().agreed.named_from; }
     NodeId node() const { return changes_.state().node; }
     /// Renews the lease before it runs out. Call this at the end of a turn.
     void keep_ahead(const port::Turn& turn);
-    /// Raises the lease if the last renewal is old, and the engine has `applied` more writes or a counter was issued.
+    /// Renews the lease at intervals for as long as this node is writing. `applied` is the engine's sequence number.
     void renew_after_writes(const port::Turn& turn, Sequence applied, Duration tombstone_grace);
 
 private:
