@@ -14,7 +14,7 @@ namespace {
 
 using ledger::StoredEngine;
 
-/// Removes a path recursively. It never follows a symbolic link, because removing the link itself succeeds first.
+/// Removes a path recursively. A symbolic link is never followed, because the first remove() deletes the link itself.
 Result<void> remove_tree(Disk& disk, const std::string& path) {
     const auto removed = disk.remove(path);
     if (removed || removed.error().code == Code::not_found) return {};
@@ -154,7 +154,7 @@ Result<void> Converter::commit() {
     if (auto removed = repair::TreeFile(data_).remove(); !removed) return removed;
     // The watermarks, which record how far the engine had synced, also refer to the old engine's sequence numbers.
     if (auto detached = node::WatermarkFiles(data_, files_).detach_engine(); !detached) return detached;
-    // If the old engine kept nothing on disk, record the loss, which the next start would otherwise not notice.
+    // A non-persistent engine lost its data at shutdown. Record that now, because the next start would not notice it.
     if (has_lost_data_ && state.agreed.members().size() > 1)
         if (auto forgotten = ledger::forget_held(state, {TokenRange{}}); !forgotten) return forgotten;
     return store(StoredEngine::Step::removing, std::move(state));
@@ -182,7 +182,7 @@ Result<void> Converter::replace_files() {
     for (const char* directory : {"", conversion_directory})
         if (auto synced = files_.sync_directory(directory); !synced) return synced;
     if (auto stored = store(StoredEngine::Step::none, ledger_.state()); !stored) return stored;
-    (void)discard_unfinished_copy(ledger_, files_);  // The directory is empty, and a start also removes it.
+    (void)discard_unfinished_copy(ledger_, files_);  // Only an empty directory is left, so a failure is harmless.
     return {};
 }
 

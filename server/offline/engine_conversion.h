@@ -49,8 +49,8 @@ struct Conversion {
     CopiedEntries copied{};
 };
 
-/// `data` is the data directory with the node metadata, and `files` is its engine/. An error says what state the
-/// directory was left in, and what to do.
+/// Converts the node's data to the engine `target`. `data` is the data directory, and `files` is its subdirectory
+/// engine/. An error says what state the directory was left in, and what to do.
 Result<Conversion> convert_engine(ledger::Ledger& ledger, Disk& data, Disk& files, const std::string& target,
                                   ConversionHost& host);
 

@@ -16,8 +16,8 @@ namespace {
 constexpr std::size_t copy_batch_entries = 1024;
 constexpr std::size_t copy_batch_bytes = 256 * 1024;
 constexpr std::uint64_t copy_maintenance_bytes = 8 << 20;
-/// An engine with its own threads may report overload although it has no maintenance work to hand out. The copy then
-/// retries for up to five minutes.
+/// An engine that compacts on its own threads may reject writes as overloaded until those threads catch up. The copy
+/// then pauses and retries, for up to five minutes.
 constexpr std::chrono::milliseconds overload_pause{10};
 constexpr int overload_pauses_max = 30'000;
 /// The verification scans all entries, and also looks up every 64th by its key.

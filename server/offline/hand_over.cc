@@ -25,9 +25,9 @@ Error refused(const std::string& path) {
     return fail(Code::io, kit::text(path, ": cannot change the owner: ", std::strerror(errno)));
 }
 
-/// Recursively changes the owner of an open directory's contents, and closes the descriptor. Each name is opened
-/// relative to its directory, so that a link created meanwhile cannot redirect root. Files with several hard links, one
-/// of which may be elsewhere, are changed only if `all` is set.
+/// Recursively makes `user` the owner of an open directory's contents, and closes the descriptor. Symbolic links are
+/// never followed, even if they appear during the walk, because this runs as root. A file with several hard links may
+/// also be linked from outside the directory, so its owner is changed only if `all` is set.
 bool give_entries(int descriptor, uid_t user, bool all) {
     const std::unique_ptr<DIR, int (*)(DIR*)> directory(::fdopendir(descriptor), ::closedir);
     if (!directory) return ::close(descriptor), false;

@@ -15,8 +15,8 @@ Result<uid_t> user_of(const std::string& name);
 /// Creates the data directory if necessary, and makes `user` the owner of everything in it. A symbolic link is followed
 /// only at the top, because that user may have planted links below it. Fails with io.
 Result<void> give_directory(const std::string& path, uid_t user);
-/// Makes `user` the owner of a file, provided that only its owner can read it and that it lies below `folder`. Keys
-/// elsewhere may be shared with other programs. Fails with io.
+/// Makes `user` the owner of a secret file, such as a TLS key, if only its owner can read it and it lies below
+/// `folder`. Files elsewhere are left alone, because other programs may share them. Fails with io.
 Result<void> give_secret(const std::string& path, const std::string& folder, uid_t user);
 /// Transfers the configured TLS files and the data directory to `user`.
 Result<void> hand_over(const host::Config& config, const std::string& user);

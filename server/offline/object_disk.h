@@ -24,7 +24,7 @@ public:
         was_read_ = true;
         return disk_.open(found->second);
     }
-    /// Whether any of the node's files was opened. An engine that opens none of them did not write them.
+    /// Whether the engine opened any of the node's files. If it did not, they were written by a different engine.
     bool was_read() const { return was_read_; }
     Result<std::vector<std::string>> list(const std::string&) noexcept override {
         std::vector<std::string> out;

@@ -39,8 +39,8 @@ struct ReadingPlan {
     ScanRange range;
     std::optional<Bytes> key;
     bool counts = false;
-    /// If set, each count in the output ends with a byte that says whether it must equal the count that the node made.
-    /// `ashlar backup` before 0.10.0 does not expect that byte.
+    /// If set, each entry count in the output is followed by a flag, which says whether the count must equal the one
+    /// that the node recorded for the backup. `ashlar backup` before 0.10.0 does not expect the flag.
     bool tells_exactness = false;
 };
 

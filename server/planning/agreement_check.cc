@@ -8,11 +8,11 @@
 namespace ashlar::server {
 namespace {
 
-/// The first protocol whose nodes can read cluster metadata that names the replicator.
+/// The first protocol version in which nodes can read cluster metadata that names the replicator.
 constexpr std::uint8_t protocol_of_replicators = 6;
-/// The first protocol whose nodes make balanced plans for a ring whose partitions were doubled.
+/// The first protocol version in which nodes can plan a balanced ring after its partitions were doubled.
 constexpr std::uint8_t protocol_of_doubling = 13;
-/// The first protocol whose nodes can read the record of a recovery from a lost majority.
+/// The first protocol version in which nodes can read the metadata that a recovery from a lost majority writes.
 constexpr std::uint8_t protocol_of_recoveries = 13;
 
 }  // namespace

@@ -10,8 +10,8 @@ class AgreementCheck : public balance::VersionCheck {
 public:
     using VersionCheck::VersionCheck;
 
-    /// Fails with unavailable, naming the nodes that are down, unless a majority of the members that vote on metadata
-    /// changes is up. If "no-majority" is allowed, a minority suffices for a plan that force-removes all the others.
+    /// Fails with unavailable unless a majority of the members that vote on metadata changes is up. The error names the
+    /// nodes that are down. If `allowed` has "no-majority", a minority suffices when `dead` lists all the others.
     Result<void> enough_are_up(const std::vector<NodeId>& dead, const std::vector<std::string>& allowed) const;
     /// Fails, naming the nodes, unless every member supports a change of the replicator and has a matching plugin.
     Result<void> all_have(const std::string& replicator, const std::vector<balance::MeasuredNode>& measured) const;

@@ -37,7 +37,7 @@ struct CapacityAdvice {
     State state = State::steady;
     std::string datacentre;    ///< Empty for the whole cluster.
     std::uint32_t have = 0;    ///< The number of nodes that own partitions.
-    std::uint32_t wanted = 0;  ///< Equals `have` until another number has been needed for long enough.
+    std::uint32_t wanted = 0;  ///< The advised number of nodes. It differs from `have` only once a need has lasted.
     std::uint32_t busy_milli = 0;
     std::string sentence;              ///< The advice as text for the operator.
     std::vector<std::string> waiting;  ///< The names of the nodes that are waiting to join.
@@ -56,8 +56,8 @@ struct AutoscaleNote {
     std::int64_t written_s = 0;  ///< When the note was written, by the autoscaler's clock. 0 if there is no note.
 };
 
-/// Whether the state is shown to an operator who did not ask for advice. Transient states are not, and neither are
-/// those that the status already reports in another way.
+/// Whether advice in this state is shown to an operator who did not ask for it. This excludes transient states, and
+/// problems that `ashlar status` already reports, such as a node that is down.
 constexpr bool is_for_operators(CapacityAdvice::State state) {
     using State = CapacityAdvice::State;
     return state == State::ample || state == State::lacking || state == State::no_relief || state == State::uneven ||

@@ -19,7 +19,7 @@ constexpr Duration average_most = seconds(60);
 /// Nodes are removed only if the remaining ones would stay below this fraction of the targets, in thousandths, so that
 /// the next rise in load does not bring the removed nodes back.
 constexpr std::uint32_t spare_milli = 800;
-/// Adding a node counts as ineffective only if the work per request is now above this percentage of what it was before.
+/// An added node counts as useless only if the load per request is now over this percentage of its earlier value.
 constexpr std::uint32_t dearer_percent = 115;
 constexpr std::uint32_t full_milli = 850, calm_milli = 500, waits_long_milli = 500;
 
@@ -39,8 +39,8 @@ std::string byte_text(std::uint64_t bytes) {
     return bytes < 10'000'000'000 ? kit::text(bytes / 1'000'000, " MB") : kit::text(bytes / 1'000'000'000, " GB");
 }
 
-/// A sort key by which the node to remove first is the greatest. Nodes with generated names are removed before those
-/// that an operator named, and "n10" before "n4".
+/// Returns a sort key for choosing the node to remove: the node with the greatest key goes first. Nodes with generated
+/// names go before those that an operator named, and "n10" goes before "n4".
 auto stays_by(const CapacityNode& node) {
     const std::string& name = node.machine.empty() ? node.name : node.machine;
     return std::tuple(kit::is_given_name(name, node.datacentre), name.size(), View(name));
@@ -51,7 +51,7 @@ std::string unit_word(const CapacityNode& node) {
     return node.machine.empty() ? node.name : kit::machine_word(node.machine);
 }
 
-/// Computes the advice for one group. The first condition that applies decides, in the order of docs/scaling.md.
+/// Computes the advice for a data centre or cluster. It tests the conditions in docs/scaling.md until one applies.
 class Judge {
 public:
     Judge(const CapacityGroup& group, const CapacityHistory& history, const CapacityRules& rules)
@@ -148,7 +148,7 @@ private:
     /// Withholds advice if the ring has changed since the last sample, because the history no longer applies.
     bool has_changed() {
         const std::uint32_t have = count_units(group_);
-        // Samples that were taken during a rebalancing do not apply afterwards either.
+        // The history is also stale if a rebalancing has ended since the last sample.
         const bool has_moved = history_.moves() && !group_.moves;
         if (have == have_ && !has_moved) return false;
         out_.have = out_.wanted = have;
@@ -185,8 +185,8 @@ private:
                                                   "version; `ashlar status` shows the mismatch"));
     }
 
-    /// Whether the nodes are about as busy as before the last node was added, which means that each request now causes
-    /// more work. Only load is compared, because disk usage and requests always spread over the added nodes.
+    /// Whether adding the last node failed to help, because the load per request has grown since. Disk usage and
+    /// request rates are not compared, because added nodes always take their share of those.
     bool brought_no_relief() const {
         const auto& before = history_.before_growth();
         if (!before || now_.at - history_.since() < short_for_ || needed_by_load(now_) <= have_) return false;
@@ -194,8 +194,8 @@ private:
             return false;
         const std::uint64_t then = before->sample.load_milli * std::max<std::uint64_t>(now_.requests, 1);
         const std::uint64_t now = now_.load_milli * std::max<std::uint64_t>(before->sample.requests, 1);
-        // The work per request must have grown by at least half as much as the number of nodes, and by more than its
-        // normal variation.
+        // Require the load per request to have grown by at least half the percentage by which the cluster grew, and by
+        // more than its normal variation.
         return now * 2 * before->have > then * (before->have + have_) && now * 100 > then * dearer_percent;
     }
 
@@ -253,7 +253,7 @@ private:
             return node.load_milli >= waits_long_milli && node.busy_milli != 0 && node.busy_milli < calm_milli;
         });
         if (!any_waits) return false;
-        // A node's load includes the time that it waits for other replicas, so it does not say which node is slow.
+        // The node that reports long waits may be waiting for another replica, so ask the slow log for the cause.
         const std::string cause = group_.slow_cause ? group_.slow_cause() : "";
         return conclude(State::slow,
                         kit::text("requests are slow although their coordinators are not busy",
@@ -310,9 +310,9 @@ private:
 
     const CapacityGroup& group_;
     const CapacityHistory& history_;
-    CapacityRules rules_;  ///< The targets for one unit (see count_units).
+    CapacityRules rules_;  ///< The targets for one node, or for one machine if machines run several nodes.
     std::uint32_t have_;
-    std::uint32_t nodes_ = 0;  ///< The number of nodes in the `have_` units.
+    std::uint32_t nodes_ = 0;  ///< The number of nodes. It exceeds `have_` if `have_` counts machines.
     Duration window_;
     std::vector<CapacitySample> seen_;  ///< Averages since the last ring change.
     CapacitySample now_{};

@@ -18,7 +18,7 @@ struct CapacitySample {
     Instant at{0};
     std::uint64_t load_milli = 0;  ///< The sum of the nodes' utilisation in thousandths, weighted by their capacity.
     std::uint64_t requests = 0;    ///< Requests per second that the nodes serve as replicas.
-    std::uint64_t data_bytes = 0;  ///< Counts only nodes that report their disk size.
+    std::uint64_t data_bytes = 0;  ///< Sums only the nodes that report their disk size, as does `disk_bytes`.
     std::uint64_t disk_bytes = 0;
     bool is_whole = true;  ///< Whether every node reported its utilisation.
 };

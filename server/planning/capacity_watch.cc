@@ -132,8 +132,8 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
         const auto hot = std::ranges::find(agreed().tables, entry->hot_key.table, &port::Table::id);
         node.is_group_hot = hot != agreed().tables.end() && is_group(entry->hot_key, *hot);
     }
-    // Ignore waiting nodes on a machine that is already in the cluster, since they add no cores, and those on a machine
-    // whose nodes have not all started yet.
+    // Of the nodes that are waiting to join, skip those on a machine that is already in the cluster, because they add
+    // no cores. Also skip a new machine until all of its nodes have started.
     const NamedMachines::Entries all = names_.waiting();
     NamedMachines::Entries waiting;
     for (const wire::RosterEntry* entry : all) {

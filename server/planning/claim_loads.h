@@ -1,5 +1,5 @@
-// Converts the members' per-partition counters into the load that would move with each claim, which is one virtual node
-// of the ring. The functions are pure.
+// Converts the members' per-partition counters into the load that would move with each virtual node of the ring. The
+// code calls a virtual node a claim. The functions are pure.
 #pragma once
 
 #include <map>
@@ -13,10 +13,10 @@
 namespace ashlar::server {
 
 struct ClaimLoads {
-    std::vector<ClaimLoad> loads;  ///< The load of each claim, with requests counted per minute.
-    /// For each claim, the requests that all replicas of its partition serve together.
+    std::vector<ClaimLoad> loads;  ///< The load of each claim (virtual node), with requests counted per minute.
+    /// For each claim (virtual node), the requests that all replicas of its partition serve together.
     std::vector<std::uint64_t> partitions;
-    /// For each claim, the bytes of one copy of its partition. All are 0 if no member reported sizes.
+    /// For each claim (virtual node), the size of one copy of its partition. All are 0 if no member reported sizes.
     std::vector<std::uint64_t> copies;
     std::uint64_t requests = 0;   ///< The requests per minute of all members.
     std::vector<NodeId> unknown;  ///< Members that did not report, or have only just started.
@@ -36,9 +36,9 @@ struct KeyOwners {
 };
 
 /// Computes the load of each claim (virtual node). A partition's requests are divided evenly among its current
-/// replicas, whichever nodes served them, so that the result reflects a rebalancing as soon as it finishes. Each
-/// replica's part is attributed to that node's next claim along the ring, which is the one that makes it a replica. A
-/// replica without measurements is assumed to serve the average of the others.
+/// replicas, whichever nodes served them, so that the result is right as soon as a rebalancing finishes. Each replica's
+/// part is charged to the claim that makes the node a replica: its first claim clockwise from the partition. A replica
+/// without measurements is assumed to serve the average of the other replicas.
 ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<balance::MeasuredNode>& measured);
 
 /// Returns each member's share of the total load, in parts per million, under the placement `owners`. `measured` is the

@@ -21,7 +21,7 @@ std::uint64_t part_of(std::uint64_t bytes, std::uint32_t ppm) {
 CopyBytes copy_bytes(const balance::PlacedTables& placed, const DataSpread& spread,
                      const std::vector<balance::MeasuredNode>& measured) {
     CopyBytes out;
-    std::vector<std::pair<Replication, std::map<NodeId, std::uint32_t>>> known;  // Shares by replication.
+    std::vector<std::pair<Replication, std::map<NodeId, std::uint32_t>>> known;  // A cache of held_shares().
     for (const port::Table& table : placed.tables) {
         auto same = std::ranges::find(known, table.replication,
                                       &std::pair<Replication, std::map<NodeId, std::uint32_t>>::first);

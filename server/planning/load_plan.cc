@@ -10,12 +10,12 @@ namespace {
 
 /// Below this many requests per minute in the whole cluster, the load is too random to be worth balancing.
 constexpr std::uint64_t requests_least = 600;
-/// Balancing is worthwhile only if the busiest member has at least busy_least thousandths of the mean load, and the
-/// plan lowers that figure by busy_gain.
+/// Balancing is worthwhile only if the busiest member has at least 1.1 times the mean load, and the plan lowers that
+/// ratio by at least 0.05. Both constants are in thousandths.
 constexpr std::uint32_t busy_least = 1100;
 constexpr std::uint32_t busy_gain = 50;
-/// A plan evens out disk usage instead of requests if the fullest disk is at least full_least percent full, and
-/// full_apart percentage points above the mean. The plan must then lower its usage by full_gain points.
+/// A plan evens out disk usage instead of requests if the fullest disk is at least 70% full, and 10 percentage points
+/// above the mean. The plan must then lower that disk's usage by at least 5 points.
 constexpr std::uint64_t full_least = 70;
 constexpr std::uint64_t full_apart = 10;
 constexpr std::uint64_t full_gain = 5;
@@ -100,7 +100,7 @@ std::string judge_requests(const RingReport& report) {
 balance::RingEdit balancing_edit(const Ring& ring, const ClaimLoads& loads, const std::vector<DiskUse>& disks) {
     balance::RingEdit out;
     const Disks all = sum_of(disks);
-    // Give the partitioner either requests or bytes, whichever is to be balanced, because it would weigh both equally.
+    // The partitioner would weigh requests and bytes equally, so pass only the one that this plan should balance.
     if (!all.scarce()) {
         for (const ClaimLoad& load : loads.loads) out.loads.push_back({load.requests, 0});
         return out;

@@ -16,8 +16,8 @@ std::string age_text(Duration age) {
     return minutes < 48 * 60 ? kit::text(minutes / 60, " hours ago") : kit::text(minutes / (24 * 60), " days ago");
 }
 
-/// Describes the last change of the cluster metadata. Only clusters that use permissions or other recent settings keep
-/// a history; for others, the newest table is named instead.
+/// Describes the last change of the cluster metadata. If the metadata has no change history, as in clusters that do not
+/// use newer features such as permissions, the text names the newest table instead.
 std::string last_change_text(const ledger::Agreed& state, WallTime now) {
     if (!state.history.empty()) {
         const ledger::NotedChange& last = state.history.back();

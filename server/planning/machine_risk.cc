@@ -10,7 +10,7 @@
 namespace ashlar::server {
 namespace {
 
-/// The numbers of replicas and machines of the partition that is on the fewest machines.
+/// Describes the partition whose replicas are spread over the fewest machines.
 struct MachineSpread {
     std::size_t replicas = 0;
     std::size_t machines = ~std::size_t{0};

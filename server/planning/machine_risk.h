@@ -8,8 +8,8 @@
 
 namespace ashlar::server {
 
-/// Fails with the risk "few-machines", in the manner of check_risks(), if a key's replicas would be on fewer machines
-/// than now and two of them would share a machine.
+/// Fails with invalid_request if a key's replicas would be on fewer machines than now, with two of them on one machine.
+/// The operator can accept this risk by listing "few-machines" in `allowed`.
 Result<void> check_machine_spread(const balance::PlacedTables& now, const balance::PlacedTables& then,
                                   const std::vector<std::string>& allowed);
 

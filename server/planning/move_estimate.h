@@ -19,7 +19,7 @@ public:
         // Restart the measurement if a new plan has given the node more to receive.
         if (left_milli > progress.left_milli) progress = {{now, left_milli}, {now, left_milli}};
         progress.left_milli = left_milli;
-        // Every table counts alike in the share, so small tables would distort an average over the whole transfer.
+        // Measure only the recent rate. Small tables count as much as large ones, so an overall average would mislead.
         if (now >= progress.next.at + seconds(5) && progress.next.left_milli - left_milli > left_milli / 100)
             progress.from = std::exchange(progress.next, {now, left_milli});
     }

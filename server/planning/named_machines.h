@@ -27,7 +27,7 @@ public:
 private:
     using Names = std::vector<std::string>;
     enum class Who : std::uint8_t { joins, stays, is_member };
-    /// Returns the machine that a word names, or an empty string if it names none or is the name of a node.
+    /// Returns the machine that an operator's argument names, or "" if the argument names a node or nothing.
     std::string machine_in(const std::string& word) const;
     Result<Names> nodes_of(const std::string& word, Who who) const;
     Result<Names> newcomers_on(const std::string& machine) const;

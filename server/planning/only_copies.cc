@@ -14,8 +14,8 @@ bool is_in(const std::vector<NodeId>& sorted, NodeId node) {
     return std::ranges::binary_search(sorted, node);
 }
 
-/// Returns the share of the data that is lost, in parts per million. The sizes come from the surviving nodes, so a
-/// partition that looks empty may still hold keys. If all lost ones look empty, their share of the ring is used.
+/// Returns the share of the data that is lost, in parts per million. If all lost partitions look empty, their share of
+/// the ring is returned instead, because only the surviving nodes report sizes and the lost nodes may have had keys.
 std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, const std::vector<NodeId>& dead,
                          const std::vector<NodeId>& without, AtStake what) {
     std::uint64_t lost = 0, of_ring = 0;

@@ -12,7 +12,7 @@ namespace ashlar::server {
 
 enum class AtStake : std::uint8_t {
     keys,         ///< Keys that lose all their replicas.
-    last_writes,  ///< Keys of serial tables that lose a majority, which may be the only replicas with the latest write.
+    last_writes,  ///< Keys of serial tables that lose a majority of their replicas, and so perhaps their last write.
 };
 
 struct LostKeys {

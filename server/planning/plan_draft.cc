@@ -16,8 +16,8 @@
 namespace ashlar::server {
 namespace {
 
-/// Estimates how many bytes each node receives, and how full its disk becomes. Received data eventually takes as much
-/// space as the same share of existing data, but at first it lies in the commit log, at the size in which it was sent.
+/// Estimates how many bytes each node receives, and how full its disk becomes. The space needed is the larger of the
+/// data's final size on disk and the room that the data first takes up in the commit log.
 void estimate_bytes(RingReport& report, const CopyBytes& copies, const std::map<NodeId, NodeSnapshot>& nodes) {
     constexpr std::uint64_t log_most = 128 << 20;
     std::uint64_t bytes = 0, shares = 0, one_copy = 0;
@@ -28,7 +28,7 @@ void estimate_bytes(RingReport& report, const CopyBytes& copies, const std::map<
         shares += node.held_now;
     }
     for (const auto& [table, size] : copies) one_copy += size;
-    const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // Bytes per millionth, times 1000.
+    const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // The stored size of one copy, in kB.
     std::uint64_t most = 0;
     for (PlannedNode& node : report.nodes) {
         const std::uint64_t stored = by_share * node.receives / 1000;
@@ -116,8 +116,8 @@ private:
         const std::uint32_t partitions = inputs_.asked.partitions;
         auto wanted = partitions != 0 ? plan_doubling(state_, partitions, partitioner_, replicators_)
                                       : balance::plan_ring(state_, out_.edit, partitioner_, replicators_);
-        // Reject a plan that balances disks if the partitioner places virtual nodes at random, because such a
-        // partitioner can follow the weights only by adding many more virtual nodes.
+        // Disks cannot be balanced if the partitioner places virtual nodes at random. Such a partitioner shows itself
+        // by failing on the weights, or by more than doubling the number of virtual nodes to meet them.
         if (!out_.edit.weights.empty() && (!wanted || wanted->ring.claims.size() > 2 * state_.ring.claims.size()))
             return fail(Code::unsupported,
                         "a disk is nearly full, but this partitioner cannot move individual partitions: increase the "
@@ -127,8 +127,8 @@ private:
         return {};
     }
 
-    /// Handles tables that the plan leaves without any node. If one of them still has a live replica, the plan is
-    /// refused whatever risks the operator accepts. A table whose nodes are all force-removed is lost anyway.
+    /// Checks for tables that the plan leaves without replicas. If such a table still has a live replica now, the plan
+    /// is refused, even with --allow. If all its replicas are being force-removed, the plan only gets a warning.
     Result<void> judge_unplaced_tables(const balance::PlacedTables& then) {
         for (const std::string& name : balance::unplaced_tables(then)) {
             const auto& datacentres =

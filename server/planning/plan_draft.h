@@ -43,7 +43,7 @@ struct PlanDraft {
     RingReport report;  ///< Its plan number is 0 if there is nothing to commit.
     DataSpread spread;
     CopyBytes copies;
-    /// With an order-preserving partitioner, the number of bytes whose position on the ring is known.
+    /// With an order-preserving partitioner, how many bytes of data the members' per-partition sizes account for.
     std::optional<std::uint64_t> counted;
 };
 
@@ -52,7 +52,7 @@ inline bool is_imagined(const RingRequest& asked) {
     return asked.imagined_join + asked.imagined_leave != 0;
 }
 
-/// Fails if the edit does not fit the state, or has a risk that the request does not allow.
+/// Computes a plan. Fails if the edit is invalid for the current ring, or has a risk that the request does not allow.
 Result<PlanDraft> draft_plan(const PlanInputs& inputs, const Partitioner& partitioner,
                              const ring::Replicators& replicators);
 

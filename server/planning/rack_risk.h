@@ -8,7 +8,7 @@
 
 namespace ashlar::server {
 
-/// Fails with the risk "fewer-racks", in the manner of check_risks().
+/// Fails with invalid_request if the plan would spread replicas over fewer racks, unless "fewer-racks" is allowed.
 Result<void> check_rack_spread(const balance::PlacedTables& now, const balance::PlacedTables& then,
                                const std::vector<std::string>& allowed);
 

@@ -73,8 +73,8 @@ Result<balance::WantedRing> plan_back(const ledger::Agreed& state, const Partiti
     if (!back) return back.error();
     const Replications altered = altered_since(state);
     const bool is_same = same(*back, state.ring) && before == state.replicator;
-    // Revert a table's replication only if altering it is what started the rebalancing, in which case the ring is
-    // unchanged. If nodes were force-removed, that started the rebalancing instead, and it cannot be undone.
+    // If the ring is unchanged and no node was force-removed, the rebalancing was caused by altering a table's
+    // replication. Only in that case does cancelling revert the table's setting.
     if (!altered.empty() && is_same && state.move.dead.empty()) {
         if (altered.size() > 1) {
             std::string tables;

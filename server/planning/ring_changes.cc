@@ -243,8 +243,8 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
             const Error outdated = fail(
                 Code::conflict, "the cluster has changed since this plan was made: run `ashlar cluster plan` again");
             if (planned == planned_.end()) return Result<void>(outdated);
-            // After a lost majority, `state` may include a change that a survivor accepted but never saw decided, and
-            // that the plan could not know. The plan still applies, unless that change altered the ring.
+            // After the loss of a majority, `state` may include a half-finished Paxos change that the plan never saw.
+            // Ignore that change when checking whether the plan is outdated, unless it altered the ring.
             const bool is_undecided = state.epoch() > agreed().epoch() && state.ring.members == agreed().ring.members &&
                                       state.replicator == agreed().replicator;
             if (!balance::is_up_to_date(is_undecided ? agreed() : state, planned->edit, *planned->wanted))
@@ -323,7 +323,7 @@ void RingChanges::pump(const port::Turn& turn) {
     const bool is_moving = move.any() && !move.paused;
     if (std::exchange(estimated_plan_, move.plan) != move.plan || !is_moving) estimate_.reset();
     if (!is_moving) return;
-    // Nobody can say when a receiving node that is down will return.
+    // Give no estimate while a node that must receive data is down.
     for (const member::MemberStatus& seen : parts_.members.standings())
         if (seen.state == PeerState::down && seen.entry->filling_milli + seen.entry->refilling_milli != 0 &&
             std::ranges::count(agreed().ring.members, seen.entry->node, &Member::node) != 0)

@@ -81,13 +81,13 @@ struct PlannedNode {
     std::uint64_t data_then = 0;
 };
 
-/// A hot key: it gets most of the requests to a partition that itself gets at least a quarter of a node's requests.
+/// A key that gets most of the requests of a hot partition. A partition is hot if it gets 25% of a node's requests.
 struct HotKeyReport {
     std::string table;
     Bytes key;
     bool cut = false;                ///< `key` is truncated.
     std::uint32_t share_milli = 0;   ///< The key's share of the partition's requests, in thousandths.
-    std::uint32_t load_milli = 0;    ///< The partition's highest share of any node's requests, in thousandths.
+    std::uint32_t load_milli = 0;    ///< The partition's share of a replica's requests (the highest), in thousandths.
     std::vector<std::string> nodes;  ///< The names of the nodes that report the key.
 };
 

@@ -30,7 +30,7 @@ struct Loss {
 
 struct Simulation {
     std::size_t partitions = 0;
-    RingReport figures;  ///< "now" is the cluster as described, and "then" follows the joins and removals.
+    RingReport figures;  ///< The *_now fields describe the cluster before the joins and removals, *_then after.
     Loss loss;           ///< Refers to the cluster after the joins and removals.
 };
 

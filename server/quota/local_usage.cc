@@ -9,14 +9,14 @@ namespace {
 /// The intervals between comparisons of the written bytes with the quotas, on a busy node and on an idle one.
 constexpr Duration look_pause_least = milliseconds(20), look_pause_most = milliseconds(500);
 constexpr Duration routine_pause = seconds(1);
-/// After a measurement that needed long scans, the next routine one waits this many times as long, up to a maximum.
+/// The pause after a slow measurement is `rest_factor` times its duration, but at most `rest_most`.
 constexpr std::int64_t rest_factor = 4;
 constexpr Duration rest_most = seconds(30);
 /// Even a table that seems unchanged is measured this often, for example in case the clock was set back.
 constexpr Duration measurement_age_most = seconds(60);
-/// The limit on scans in one step of a measurement, which bounds how long anti-entropy and other tables wait.
+/// The limit on range scans in one step of a measurement, so that anti-entropy and other tables do not wait long.
 constexpr std::size_t scans_per_step = 32;
-/// Steps that need no scan run on the event loop, where they delay clients, so their number per turn is limited.
+/// Limits the measurement steps in one turn of the event loop, because steps without a scan run on the loop itself.
 constexpr std::size_t steps_per_turn = 16;
 
 /// Returns the share of the ring that `tokens` cover, in units of 1 / whole_ring. The coverages of adjacent ranges add
@@ -124,8 +124,8 @@ void LocalUsage::begin(Instant now, TableId id, Table& table) {
     table.is_urgent ? queue_.push_front(id) : queue_.push_back(id);
 }
 
-/// Takes one step of a measurement. The first step requests no ranges, and only waits until the tree includes the
-/// latest writes. Later steps scan the ranges whose size the tree does not know.
+/// Runs the next step of a table's size measurement. The first step only waits until the Merkle tree includes the
+/// latest writes. Each later step scans some of the token ranges whose size the tree does not record.
 void LocalUsage::step(const port::Turn& turn, TableId id, const Table& table) {
     std::vector<TokenRange> pieces;
     if (auto& size = table.running->size) {

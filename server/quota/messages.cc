@@ -1,4 +1,4 @@
-// The numbers and fields of the messages in messages.h.
+// Defines the type numbers and the wire encoding of the messages in messages.h.
 #include "server/quota/messages.h"
 
 #include "wire/fields.h"

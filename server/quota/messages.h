@@ -9,7 +9,7 @@
 
 namespace ashlar::server {
 
-/// The size of a table on some nodes.
+/// The bytes of a table that one node stores, or their sum over several nodes.
 struct MeasuredTable {
     TableId table;
     std::uint64_t bytes = 0;

@@ -24,7 +24,7 @@ struct SlowLogResponse {
     wire::Ref ref;
     Duration uptime{0};
     std::uint64_t requests = 0;   ///< All client requests in the period, whatever their table and latency.
-    std::uint64_t ungrouped = 0;  ///< Slow requests for which no group had room.
+    std::uint64_t ungrouped = 0;  ///< Slow requests that are missing from `groups` because of its size limit.
     std::vector<wire::SlowEntry> groups;
     std::vector<wire::SlowEntry> slowest;
     static const wire::MessageType type;

@@ -26,7 +26,7 @@ public:
     SlowLogResponse collect(Instant now, const SlowLogRequest& asked) const;
 
 private:
-    /// The records of one minute. The ages in its entries are relative to `began`, and therefore negative.
+    /// The slow requests of one minute. Each entry's age is taken at `began`, before the request, so it is negative.
     struct Minute {
         Instant began;
         std::uint64_t requests = 0;

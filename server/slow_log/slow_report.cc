@@ -146,7 +146,7 @@ std::string ReportBuilder::summary(const SlowReport& report, const Naming& namin
     if (!hung_.empty()) {
         out = kit::text(hung_.size() == 1 ? "the disk of " : "the disks of ", kit::joined(sorted_names(hung_, naming)),
                         hung_.size() == 1 ? " hangs; " : " hang; ", out);
-        // If a disk hangs, do not also blame a healthy node, although most slow requests may have waited for one.
+        // If the main cause is not a node with a hung disk, omit it, so that the summary blames only the hung disk.
         if (most && std::ranges::count(hung_, most->wait.node) == 0) return out;
     }
     if (!most || report.slow == 0) return out;

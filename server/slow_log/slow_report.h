@@ -20,7 +20,7 @@ struct Naming {
 
 /// The cause that delayed the most requests, whatever their table, call and client.
 struct MainCause {
-    wire::Wait wait;  ///< `from` is set only if all these requests used the same link.
+    wire::Wait wait;  ///< `wait.from` is set only if it is the same for all these requests.
     std::uint64_t count = 0;
 };
 std::optional<MainCause> main_cause(const std::vector<wire::SlowEntry>& groups);

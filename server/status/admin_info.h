@@ -103,7 +103,7 @@ struct StatusFacts {
     SecurityStatus security;
     std::vector<CapacityAdvice> capacity;                     ///< One for each data centre.
     std::optional<std::vector<ClientCertificate>> clients{};  ///< Set only on request.
-    // The remaining members are used only for monitoring.
+    // The fields below are used only for monitoring.
     std::vector<std::string> refused_tables;  ///< Tables with keys that are unavailable at the default levels.
     std::size_t requests_in_flight = 0;
     bool serves_requests = true;

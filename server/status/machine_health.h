@@ -10,8 +10,8 @@
 
 namespace ashlar::server {
 
-/// Fills in each node's machine from the ring, because this node may never have received gossip from a node that is
-/// down.
+/// Fills in each node's machine from the ring. Gossip is not enough, because it has no entry for a member that has been
+/// down since this node started.
 void add_ring_machines(const ledger::Agreed& agreed, std::vector<NodeStatus>& nodes);
 
 /// Returns the machines on which no member is up, each with the names of its members.

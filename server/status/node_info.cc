@@ -223,7 +223,7 @@ void add_security_warnings(const NodeInfo& at, Verdict& verdict) {
     for (auto& [node, text] : guard.warnings().current(at.clock.now().steady)) warn(std::move(text), std::move(node));
 }
 
-/// Adds the disk statistics that the alerts and the restore read, unless the engine has reported them itself.
+/// Adds the disk space figures that alerts and restores need to `stats`, unless the engine has already reported them.
 void add_disk_facts(const EngineFigures& figures, const EngineHealth& health, EngineStats& stats) {
     if (figures.disk_free_bytes == 0 && !health.is_disk_full) return;
     const auto add = [&](const std::string& name, std::uint64_t value) {
@@ -235,8 +235,8 @@ void add_disk_facts(const EngineFigures& figures, const EngineHealth& health, En
     add("disk_fullness", health.is_disk_full ? 2 : figures.disk_nearly_full ? 1 : 0);
 }
 
-/// The health of the nodes for `ashlar status`. It also takes hung disks into account, because requests still go to
-/// such a node although it cannot acknowledge writes.
+/// The failure detector's view of the nodes, adjusted for `ashlar status`: a node whose disk hangs counts as unable to
+/// accept writes. Coordinators still send writes to such a node, but it cannot acknowledge them.
 class HealthWithDisks final : public tables::Health {
 public:
     explicit HealthWithDisks(const node::Peers& peers) : health_(peers.health), members_(peers.members) {}
@@ -253,8 +253,8 @@ private:
     const member::Members& members_;
 };
 
-/// Returns the tables that no node stores any more. A table without nodes in the new ring is not included while a
-/// rebalancing still keeps it on its former replicas.
+/// Returns the tables that no node stores any more. A table that has no replicas in the new ring still counts as stored
+/// while a rebalancing keeps it on its old replicas.
 std::vector<std::string> tables_without_replicas(const node::Metadata& node) {
     std::vector<std::string> out = balance::unplaced_tables(node.agreed(), node.replicators);
     std::erase_if(out, [&](const std::string& name) {

@@ -16,7 +16,7 @@
 
 namespace ashlar::server {
 
-/// All references must outlive the handlers. The node itself may be created after them.
+/// The objects from which the status is collected. They must outlive the handlers, but the node may be created later.
 struct NodeInfo {
     const host::Setup& setup;
     const ledger::Ledger& ledger;

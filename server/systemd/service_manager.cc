@@ -21,7 +21,7 @@ constexpr std::size_t waiting_most = 64;
 constexpr std::size_t sentence_bytes_most = 1000;
 constexpr Duration work_checked_every = seconds(1);
 constexpr Duration more_time = seconds(60);
-/// Startup counts as progressing if it uses this much CPU time between two checks, which the checks alone do not.
+/// Startup counts as progressing if the process uses this much CPU time between two checks. An idle process uses less.
 constexpr std::int64_t work_us_least = 2000;
 
 /// Formats the STATUS variable, which must fit on one line of the notification.

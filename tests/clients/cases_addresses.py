@@ -76,7 +76,7 @@ def node_is_reached_although_one_of_its_addresses_is_dead(t: Trial) -> None:
         port = int(node.address.rpartition(":")[2])
         t.nodes[0].ring = node.ring = scripted_node.ring([f"ashlar.test:{port}"])
         with full(off, port):
-            for _ in attempts(1, stall_s=0.5):  # A node that responds late is avoided for a long time, so each attempt uses a new store.
+            for _ in attempts(1, stall_s=0.5):  # Each attempt reconnects, because a store avoids a node for a long time after a late response.
                 connect(t, t.nodes[0].address)
                 said = [t.told({"do": "get", "key": "a"}) for _ in range(4)]
                 if node.calls("get") and all("ok" in one for one in said):

@@ -1,4 +1,7 @@
-"""What nodes answer: good, strange, late and damaged."""
+"""What nodes answer: good, strange, late and damaged.
+
+These cases cover responses that are split, late, corrupt or meant for another call.
+"""
 import random
 
 from scripted_node import (Arrival, answer, by_key, cut, echo, error, garbage, half, held, in_pieces, newer, of_another_call, spoiled,
@@ -65,7 +68,7 @@ def equal_siblings_are_one_value(t: Trial) -> None:
 @case()
 def answers_in_pieces(t: Trial) -> None:
     t.nodes[0].does(get=[in_pieces])
-    for _ in range(5):  # A library that reads late gets all pieces at once, so try several times.
+    for _ in range(5):  # Repeat, because a library that is slow to read sees the pieces as one complete response.
         expect(t.ask("get", key="a")["value"] == "tea", "an answer that came in pieces is another value")
     t.nodes[0].does(get=[together])
     keys = [f"key-{at}" for at in range(10)]

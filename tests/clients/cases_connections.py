@@ -1,4 +1,7 @@
-"""Connections: who waits for one, how long it may take, and what is left of a call that was given up."""
+"""Connections: who waits for one, how long it may take, and what is left of a call that was given up.
+
+These cases cover slow connects, calls that queue for a connection, and the connections of cancelled calls.
+"""
 import time
 from typing import Any
 
@@ -25,8 +28,9 @@ def connection_is_reused_after_a_late_response(t: Trial) -> None:
 
 @case(timeout_ms=20000)
 def many_calls_wait_their_turn(t: Trial) -> None:
-    """Calls queue in the library for longer than an attempt may take. That must neither count as a node failure nor cause retries."""
-    # A library that pipelines calls does not support this option, but has two connections by default.
+    """So many calls are made at once that some wait in the library's queue for longer than the timeout of one attempt. The library must
+    neither mark the node as failed nor retry them."""
+    # Libraries that pipeline calls skip this command, because they have no `connections` option. They use two connections anyway.
     t.told({"do": "connect", **t.options, "connections": 2})
     t.ask("get", key="a")
     # Two pipelined connections carry at most 256 calls. The last of the other 384 calls is queued for at least 5.7 s, which is longer than
@@ -43,7 +47,7 @@ def many_calls_wait_their_turn(t: Trial) -> None:
 @case()
 def started_puts_finish_before_new_ones_begin(t: Trial) -> None:
     """A put reads before it writes. If all queued puts did their reads first, they would all finish late."""
-    # A library that pipelines calls does not support this option, but has two connections by default.
+    # Libraries that pipeline calls skip this command, because they have no `connections` option. They use two connections anyway.
     t.told({"do": "connect", **t.options, "connections": 2})
     t.ask("get", key="a")
     before, count = len(t.nodes[0].seen), 1000
@@ -55,7 +59,7 @@ def started_puts_finish_before_new_ones_begin(t: Trial) -> None:
 
 @case(nodes=2)
 def only_one_call_probes_a_hung_node(t: Trial) -> None:
-    """When the pause after a node's failure is over, one call may probe the node, while the others still avoid it."""
+    """The library avoids a failed node for a while. After that, only one call may try the node again, while the others still avoid it."""
     def read(key: str) -> int:
         """Makes 40 calls at once, and returns how many of them went to the first node."""
         said = t.ask("many", calls=[{"do": "get", "key": key}] * 40)
@@ -77,7 +81,7 @@ def cancelled_calls_leak_no_connection(t: Trial) -> None:
     """The store has only four connections, so later calls would fail if cancelled calls leaked them."""
     options: dict[str, Any] = {**t.options, "connections": 4}
     if "skipped" in t.told({"do": "connect", **options}):
-        t.ask("connect", **t.options)  # This library pipelines calls, and does not support the option.
+        t.ask("connect", **t.options)  # This library pipelines calls, so it has no `connections` option.
     t.ask("get", key="a")
     for at in range(300):
         said = t.told({"do": "get", "key": "a", "cancel_ms": 1 + at % 3})

@@ -22,8 +22,8 @@ def positions(t: Trial) -> list[bytes | None]:
 
 @case()
 def feed_positions_are_safe_to_resume_from(t: Trial) -> None:
-    """Only the last event of a page may carry the position after that page. An empty page yields an event only if it advances the
-    position."""
+    """Every event of a page except the last must carry the position from before the page, so that resuming from it skips no change. An
+    empty page yields an event only if it advances the position."""
     t.nodes[0].does(changes=[page("p1", snapshot_begins=True), page("p2", {"a": "tea", "b": ["milk", "tea"]}), page("p2"), page("p3"),
                              page("p4", {"c": None}, snapshot_ends=True, caught_up=True), page("p5", {"a": "coffee"}, caught_up=True), idle])
     t.ask("changes")
@@ -37,7 +37,8 @@ def feed_positions_are_safe_to_resume_from(t: Trial) -> None:
 
 @case(consistency="one", merge="join")
 def feed_ends_when_it_has_caught_up(t: Trial) -> None:
-    """Without `follow`, the library makes no long polls, so it must pause between requests while the feed is stalled."""
+    """With follow=False, the feed ends once it has caught up. The library then makes no long polls, so it must pause between requests that
+    bring no progress."""
     first: list[float] = []
 
     def stalled(arrival: Arrival) -> object:

@@ -18,8 +18,8 @@ SIZE, GROUP = next((size, token_key(size)) for size in range(5, 241) if "/" not 
 
 
 def owned_by_the_last(t: Trial, tables: list[dict[str, Any]]) -> None:
-    """Builds a ring in which the last node has only the token of GROUP. It therefore gets the requests for that key group, and otherwise
-    only requests that may go to any node."""
+    """Builds a ring in which the last node owns a single token, that of the key group GROUP. A request that always goes to that node must
+    therefore have been routed by the key group."""
     token = TOKENS[SIZE - 1]
     for node in t.nodes:
         node.ring = {**scripted_node.ring([one.address for one in t.nodes], [(0, 0), (token, len(t.nodes) - 1), (token + 1, 0)]), "tables": tables}
@@ -125,7 +125,8 @@ def pages_are_full_and_can_be_resumed(t: Trial) -> None:
 
 @case()
 def remove_all_uses_the_contexts_of_the_scan(t: Trial) -> None:
-    """Using the scan's contexts lets concurrent writes survive. Keys that an older node returns from outside the range must not be removed."""
+    """remove_all scans, and removes each key with the causal context from the scan, so that concurrent writes survive. If an older node
+    ignores the range and returns other keys too, those must not be removed."""
     t.nodes[0].does(scan=[lists(DAYS, ranges=False)], remove=[answer(), answer(found=False), answer()])
     expect(t.ask("remove_all", prefix="ann/", from_key="ann/05", to_key="ann/10") == 4, "not the number of those that were there")
     removed = [(one.request["key"].decode(), one.request.get("context", b"").decode()) for one in t.calls("remove")]

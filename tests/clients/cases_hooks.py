@@ -8,7 +8,8 @@ from trial import Trial, case, expect, until
 
 @case(hooks="fail", values="text")
 def failing_hooks_change_no_result(t: Trial) -> None:
-    """The hooks on_call and trace always raise. The hook around raises at the end of every call, and at the start of a release."""
+    """Calls must succeed although the application's hooks raise exceptions. `on_call` and `trace` always raise, and `around` raises after
+    every call and before a lock's release."""
     table = Serial(t.nodes)
     t.ask("put", key="a", value="tea")
     expect(t.ask("get", key="a")["value"] == "tea", "the value is not there")

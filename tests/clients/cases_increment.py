@@ -17,7 +17,8 @@ UNSUPPORTED = contract.CONSTANTS["ERROR_UNSUPPORTED"]
 
 @case(values="text")
 def increment_is_one_call(t: Trial) -> None:
-    """Only the first increment may read, to learn that the table is serial. Results keep all 64 bits."""
+    """An increment is a single request, and returns all 64 bits of its result. Only the first increment may be preceded by a get, from
+    which the library learns that the table is serial."""
     Serial(t.nodes)
     said = [t.ask("increment", key="a"), *(t.ask("increment", key="a", by=str(by)) for by in (-3, 0, INT64_MAX))]
     expect(said == ["1", "-2", "-2", str(INT64_MAX - 2)], f"it returns {said}")
@@ -82,7 +83,8 @@ def increments_of_a_serial_table_count_once(t: Trial) -> None:
 
 @case(nodes=2)
 def increment_is_settled_with_its_result(t: Trial) -> None:
-    """After an unknown outcome, `settle` reports the increment's result, even if the result is 0 or the first `settle` fails."""
+    """After an increment fails with an unknown outcome, `settle` finds out whether it was applied and returns the new value. This must work
+    even if that value is 0, or if the first `settle` fails."""
     table = Serial(t.nodes)
     table.store(b"a", b"1")
     for first, result in ((table.made_and_cut, "0"), (cut, False)):
@@ -95,7 +97,8 @@ def increment_is_settled_with_its_result(t: Trial) -> None:
 
 @case(nodes=2)
 def increment_at_an_older_node(t: Trial) -> None:
-    """A node that does not support increments must not cause an unknown outcome, even if an earlier attempt got no response."""
+    """An increment at an older node that does not support it fails as `rejected`. If an earlier attempt got no response, the library must
+    find out whether that attempt was applied, instead of reporting an unknown outcome."""
     table = Serial(t.nodes)
     for older in (unknown_method, error("UNSUPPORTED", "a replica runs an older release")):
         for steps in ([older], [cut, older]):

@@ -137,7 +137,8 @@ def lock_is_handed_over_without_polling(t: Trial) -> None:
 
 @case()
 def lock_waiter_wakes_when_the_lease_expires(t: Trial) -> None:
-    """Expiry does not end a long poll, so the waiter must limit its wait. A waiter whose long polls are rejected polls instead."""
+    """A node does not end a long poll when the lock expires, so the waiter must wait no longer than the lease lasts. If the node rejects
+    long polls, the waiter must fall back to repeated reads."""
     table, end = Serial(t.nodes), time.time() + 1
     table.store(b"a", b"of another", expires_us=int(end * 1e6))
 

@@ -1,4 +1,7 @@
-"""What a program expects of any library: threads, forks, its end, and what it tells about itself."""
+"""What a program expects of any library: threads, forks, its end, and what it tells about itself.
+
+These cases cover use from several threads and processes, closing the store, and exiting without closing it.
+"""
 import json
 import time
 from typing import Any
@@ -63,7 +66,7 @@ def closing_the_store_ends_waiting_calls(t: Trial) -> None:
     for wait in waits:
         for after_ms in (500, 5000):
             if "skipped" in t.told({"do": "connect", **t.options, "connections": 1}):
-                t.ask("connect", **t.options)  # This library pipelines calls, and does not support the option.
+                t.ask("connect", **t.options)  # This library pipelines calls, so it has no `connections` option.
             t.nodes[0].does(**{"hello": [answer()], "ring": [answer()], "get": [answer()], **wait})
             began = time.monotonic()
             *read, _ = t.ask("many", calls=[{"do": "get", "key": "a"}] * 3 + [{"do": "close", "after_ms": after_ms}])
@@ -84,8 +87,8 @@ def two_event_loops(t: Trial) -> None:
 
 @case(nodes=3)
 def processes_have_different_random_seeds(t: Trial) -> None:
-    """Each process needs its own random seed, or all clients retry at the same moments after a failure. The choice of a node reveals the
-    seed."""
+    """Each process needs its own random seed, or all clients would retry at the same moments after a failure. The case compares the nodes
+    that two processes pick at random for their scans."""
     def asked(program: Program) -> list[str]:
         program.ask("get", key="a")
         for _ in range(30):

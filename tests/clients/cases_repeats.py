@@ -92,7 +92,7 @@ def deadline_goes_to_the_node(t: Trial) -> None:
     t.ask("get", key="a", fails="unavailable")
     told = [one.request["options"]["timeout_ms"] for one in t.calls("get")[1:]]
     expect(len(told) > 1 and min(told) > 0, f"tries were told {told} ms")
-    # An attempt without a response lasts at least as long as the timeout that it sent to the node.
+    # Each attempt hung for at least the timeout that it sent, so these timeouts must add up to no more than the call's timeout.
     expect(sum(told) <= 8000, f"the tries of a call of 8,000 ms were told {told} ms")
     t.nodes[0].does(get=[answer()])
     t.ask("get", key="a")
@@ -116,8 +116,8 @@ def one_node_is_slow(t: Trial) -> None:
         t.ask("get", key="a")
         if len(t.nodes[0].calls("get")) == before:
             break
-        # The node is marked as failed 2 s into the call at the earliest, and may be probed a second later, so only a probe within 3 s is
-        # wrong.
+        # The second get went to the failed node. That is allowed only after 3 s: the first attempt takes 2 s to time out, and the library
+        # must then avoid the node for a second.
         expect(time.monotonic() - began > 3, "the node that failed is not asked last")
     else:
         expect(False, "the node that failed was asked first, 20 times")
@@ -161,7 +161,8 @@ def rare_short_calls_detect_a_hung_node(t: Trial) -> None:
 
 @case(nodes=2, timeout_ms=2000)
 def rare_cancelled_calls_detect_a_hung_node(t: Trial) -> None:
-    """Cancelled calls must cause a failover even if no call is still waiting when a new connection to the node times out."""
+    """The calls are cancelled so early, and are so far apart, that none is waiting when the connection attempt to the hung node times out.
+    The library must still fail over."""
     expect(leaves_hanging_node(t, 20, 0.7, cancel_ms=100), "20 cancelled calls were all made to the node that hangs")
 
 
@@ -241,7 +242,7 @@ def idle_connection_is_checked_before_a_write(t: Trial) -> None:
     t.nodes[0].does(get=[answer(latest_wins=True)])
     t.ask("get", key="a", timeout_ms=8000)
     t.nodes[0].close_connections()  # This simulates a restart of the node.
-    time.sleep(2.5)  # Some libraries check a connection only after it has been idle for an attempt's time, a quarter of the 8 s above.
+    time.sleep(2.5)  # Some libraries check only connections that have been idle for one attempt's timeout, here 2 s.
     t.ask("save", key="a", value="new")
 
 
@@ -255,7 +256,7 @@ def connections_are_kept(t: Trial) -> None:
 @case(nodes=2, timeout_ms=30000)
 def connection_limit_is_respected(t: Trial) -> None:
     """Any number of calls share the allowed number of connections."""
-    # A library that pipelines calls does not support this option, but has fewer connections by default.
+    # Libraries that pipeline calls skip this command, because they have no `connections` option. They use fewer than 8 anyway.
     t.told({"do": "connect", **t.options, "connections": 8})
     for node in t.nodes:
         node.does(get=[echo])

@@ -39,7 +39,8 @@ def nobody_is_shunned(t: Trial) -> None:
 
 @case(nodes=2, values="text")
 def missing_permission_has_its_own_error(t: Trial) -> None:
-    """A missing permission is a kind of `rejected`. It neither marks the node as failed nor closes the connection."""
+    """A missing permission raises its own subtype of the error `rejected`. It neither marks the node as failed nor closes the
+    connection."""
     t.ask("get", key="a")
     everywhere(t, **NO_WRITES, create_table=[error("NOT_AUTHORIZED", "'web' is no administrator")])
     for call, do in (("put", "put"), ("put", "save"), ("put_if", "save_if_unchanged"), ("remove", "remove")):
@@ -58,7 +59,7 @@ def missing_permission_has_its_own_error(t: Trial) -> None:
 
 @case(nodes=2)
 def missing_permission_stops_a_batch(t: Trial) -> None:
-    """The node may deny the whole call or each item. The remaining parts of the batch are then not sent."""
+    """A batch is sent in several requests. Once the node denies a request, as a whole or item by item, the rest must not be sent."""
     def each_item(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
             {"status": 2, "key": key, "error_code": 5, "detail": MAY_NOT_READ, "retry_safe": True} for key in arrival.request["keys"]]) + b"\0")

@@ -53,7 +53,7 @@ def ordered_partitioner_routes_by_the_key_prefix(t: Trial) -> None:
 
 @case(nodes=3)
 def reported_token_function_decides(t: Trial) -> None:
-    """A partitioner that the library has never heard of is routed by the token function that the node reports."""
+    """If the library does not know the cluster's partitioner, it routes keys with the token function that the ring response names."""
     claims = [(0, 0), (ord("h") << 56, 1), (ord("p") << 56, 2)]
     for node in t.nodes:
         node.ring = {**scripted_node.ring([one.address for one in t.nodes], claims, partitioner="custom"), "token_function": "key_prefix"}

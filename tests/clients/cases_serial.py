@@ -1,4 +1,8 @@
-"""Serial tables: one winner, no change lost or doubled, and outcomes that are settled."""
+"""Serial tables: one winner, no change lost or doubled, and outcomes that are settled.
+
+These cases check that one of several concurrent writers wins, that no update is lost or applied twice, and that `settle` resolves an
+unknown outcome.
+"""
 from __future__ import annotations
 
 import random
@@ -72,8 +76,8 @@ def retry_gets_the_result_of_the_first_attempt(t: Trial) -> None:
 
 @case()
 def unapplied_attempt_is_retried_with_a_new_id(t: Trial) -> None:
-    """After an attempt that was certainly not applied, the retry gets a new request ID, because a serial table rejects old IDs for a key
-    that is written often. Once an attempt may have been applied, the ID must stay the same."""
+    """A retry must keep the request ID if an earlier attempt may have been applied. Otherwise it gets a new ID, because a serial table
+    rejects IDs that are too old, which happens quickly for a key that is written often."""
     table = Serial(t.nodes)
     table.fates(put_if=[error("OVERLOADED", after_ms=20), cut, error("UNAVAILABLE"), table.serves])
     t.ask("create", key="a", value="tea")
@@ -108,7 +112,7 @@ def update_that_always_conflicts_times_out(t: Trial) -> None:
 
 @case(values="text")
 def updates_of_one_store_take_turns(t: Trial) -> None:
-    """Updates from one store do not conflict with each other, except occasionally when the machine stalls."""
+    """A client runs its own concurrent updates of a key one at a time, so they do not conflict unless the machine stalls."""
     table = Serial(t.nodes)
     t.ask("get", key="a")
 
@@ -164,7 +168,8 @@ def entry_that_is_out_of_date(t: Trial) -> None:
 
 @case(nodes=2)
 def conflict_after_a_lost_remove(t: Trial) -> None:
-    """The CONFLICT describes only the retry of the remove, so the library must ask whether the first attempt was applied."""
+    """The response to a remove is lost, and its retry gets CONFLICT. The first attempt may still have been applied, so the library must
+    ask."""
     table = Serial(t.nodes)
     for first, made in ((table.made_and_cut, True), (cut, False)):
         t.ask("create", key=str(made), value="tea")
@@ -174,7 +179,8 @@ def conflict_after_a_lost_remove(t: Trial) -> None:
 
 @case()
 def rejected_request_id_does_not_shorten_the_ttl(t: Trial) -> None:
-    """A node returns INVALID_REQUEST both for an expiry time that has passed and for a request ID from a clock that is behind."""
+    """A node returns INVALID_REQUEST if the expiry time has passed, but also if the request ID is too old. Here the value has an hour left,
+    so the library's retry must keep that TTL."""
     t.nodes[0].does(get=[answer(serial=True, values=[value("tea", expires_us=int(time.time() + 3600) * 10**6)])],
                     put_if=[error("INVALID_REQUEST"), answer()])
     t.ask("update", key="a", add="!")
@@ -200,7 +206,8 @@ def put_in_a_serial_table_has_no_condition(t: Trial) -> None:
 
 @case(nodes=2)
 def batch_items_keep_an_unknown_outcome(t: Trial) -> None:
-    """The retry is flagged as repeated, and the error reports an unknown outcome even if the retry itself wrote nothing."""
+    """If an item of a batch may have been applied, its retry is flagged as repeated. If the retry then fails without writing, the error
+    must still report an unknown outcome."""
     def item(code: str, landed: bool) -> Any:
         return answer(items=[{"status": 2, "key": "a", "error_code": contract.CONSTANTS["ERROR_" + code], "detail": "scripted", "retry_safe": not landed,
                               "may_have_landed": landed}])
@@ -244,7 +251,8 @@ def cancelled_write_can_be_settled(t: Trial) -> None:
 
 @case(nodes=3, datacentre="near")
 def leader_is_asked_first(t: Trial) -> None:
-    """From the first call on, requests go to the leader even in another data centre, and then to the next replica."""
+    """Requests to a serial table go to the key's leader (its first replica), even if that is in another data centre. If the leader fails,
+    they go to the next replica."""
     addresses = [node.address for node in t.nodes]
     for node in t.nodes:
         node.ring = {**scripted_node.ring(addresses, centres=["far", "far", "near"]), "tables": [{"name": "seats", "serial": True}]}

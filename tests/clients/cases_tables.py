@@ -66,7 +66,7 @@ def keys_without_values(t: Trial) -> None:
 
 @case(nodes=2)
 def create_table_uses_the_admin_port(t: Trial) -> None:
-    """The request goes to the admin port, which has no `hello`. A node may not know the new table yet when the first call arrives."""
+    """create_table goes to the admin port, without a `hello`. A call to the new table is retried if a node does not know the table yet."""
     kept, dead = dead_address()
     admin = Node()
     names: dict[str, Any] = {"name": "hits", "resolver": "serial", "ttl_s": 60, "admin": f"{dead},{admin.address}"}

@@ -43,7 +43,7 @@ def watch_yields_each_state_that_differs(t: Trial) -> None:
         table.store("a", "coffee")
         table.waits(arrival)
     table.fates(wait_for_write=[in_vain, in_vain, without_a_write, with_a_write, table.waits])
-    table.wake()  # End the long poll of a library that has already begun its next one.
+    table.wake()  # The library may already be in its next long poll, so end that poll to start the script above.
     expect(next_value(t) == "coffee", "a state was yielded although it had not changed")
     expect(len(t.calls("get")) <= 5, f"the key was read {len(t.calls('get'))} times, so also after waits that reported no change")
     table.store("a", "coffee", expires_us=4_102_444_800_000_000)
@@ -56,7 +56,8 @@ def watch_yields_each_state_that_differs(t: Trial) -> None:
 
 @case()
 def watch_sees_expiry(t: Trial) -> None:
-    """Expiry does not end a long poll. The node's clock is behind here, so the value still exists when the client expects it to be gone."""
+    """A watch must report that a value has expired, although expiry does not end a long poll. The node's clock is a second behind here, so
+    the value still exists when the client first expects it to be gone."""
     table, end = Watched(t.nodes), time.time() + 1
     table.store("a", "tea", expires_us=int(end * 1e6))
 
@@ -74,7 +75,7 @@ def watch_sees_expiry(t: Trial) -> None:
 
 @case()
 def watch_of_a_group(t: Trial) -> None:
-    """The watch yields the whole group first, even if it is empty, and then the keys that differ."""
+    """A watch of a key group first yields all keys of the group, even if there are none, and after that only the keys that have changed."""
     def differences(name: str) -> list[list[Any]]:
         return [[one["key"], one["value"]] for one in t.ask("next", name=name)[0]]
     table = Watched(t.nodes)

@@ -1,4 +1,7 @@
-"""Writes: what they send, and what becomes of those whose answer is lost."""
+"""Writes: what they send, and what becomes of those whose answer is lost.
+
+These cases cover the requests that each kind of write sends, batches, and retries after a lost response.
+"""
 import random
 import threading
 import time
@@ -227,7 +230,8 @@ def any_is_for_writes(t: Trial) -> None:
 
 @case(timeout_ms=16000)
 def write_cancelled_while_the_ring_is_fetched(t: Trial) -> None:
-    """The write was applied, and its response announced a newer ring. The error must not claim that nothing was written."""
+    """A write is cancelled after the node has applied it, while the library fetches the newer ring that the response announced. The error
+    must not claim that nothing was written."""
     t.ask("get", key="a")
     t.nodes[0].epoch = 9
     t.nodes[0].does(ring=[hang, answer()])
@@ -273,7 +277,7 @@ def value_set_during_a_save(t: Trial) -> None:
         t.ask("save", key="a")
         said = [one.request["value"] for one in t.calls("put")[before:]]
         if said[0] == b"one":
-            break  # Otherwise the first save was delayed and assigned its value last, so try again.
+            break  # Otherwise the two saves ran in the wrong order, so try again.
     expect(said == [b"one", b"two", b"two"], f"the value that was set last is lost: {said}")
 
 
@@ -340,7 +344,7 @@ def batch_in_parts(t: Trial) -> None:
 
 @case()
 def batch_with_a_failed_part(t: Trial) -> None:
-    """The earlier parts are stored, and the error lists the keys that are not."""
+    """A batch is sent in several requests, and the second one fails. The error must list exactly the keys that were not stored."""
     t.nodes[0].does(multi_put=[answer(), error("NO_SPACE", landed=False)])
     items = [[f"key-{at:04}", "new"] for at in range(2500)]
     failure = t.ask("put_many", items=items, fails="unavailable")
@@ -364,7 +368,8 @@ def batch_with_a_failed_item(t: Trial) -> None:
 
 @case()
 def batch_whose_retry_fails(t: Trial) -> None:
-    """When the retry fails as a whole, the error lists only the keys that were not stored, and keeps any unknown outcome."""
+    """Some items of a batch fail, and so does the request that retries them. The error lists only those items, and reports an unknown
+    outcome if any of them may have been applied."""
     def partly(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
             {**item, "status": 2, "error_code": 3, "detail": "scripted", "retry_safe": item["key"] != b"late", "may_have_landed": item["key"] == b"late"}
@@ -435,7 +440,8 @@ def update_starts_from_the_current_value(t: Trial) -> None:
 
 @case(nodes=3, timeout_ms=30000)
 def increments_count_once(t: Trial) -> None:
-    """Nodes apply some increments without confirming them. Each node recognises only the request IDs that it has received itself."""
+    """Each CRDT increment must count once, although some responses are lost. A node deduplicates only the request IDs that it has seen
+    itself, so a retry at another node would count twice."""
     chance, lock, taken = random.Random(4711), threading.Lock(), set[tuple[str, bytes]]()
     refused = error("UNAVAILABLE")
     fates = [answer()] * 60 + [cut, error("TIMED_OUT", safe=False), refused]

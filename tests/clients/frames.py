@@ -100,7 +100,7 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
     ({"do": "increment", "key": "cup", "by": "1"}, "increment", t.IncrementRequest("t", b"cup", 1, options=options(True)), "7"),
     ({"do": "increment", "key": "cup", "by": "-2", "min": "0", "max": str(2**63 - 1), "ttl_s": 60}, "increment",
      t.IncrementRequest("t", b"cup", -2, min=0, max=2**63 - 1, ttl_s=60, options=options(True)), "7"),
-    # The case wait-frames-as-written uses these samples. It zeroes wait_ms, and compares the second wait of a watch.
+    # Samples for the case wait-frames-as-written. It zeroes wait_ms and compares a watch's second request, which has a mark.
     ({"do": "watch", "key": "cup"}, "wait_for_write", t.WaitRequest("t", b"cup", mark=b"mark"), [ENTRY]),
     ({"do": "watch_group", "prefix": "cu"}, "wait_for_write", t.WaitRequest("t", b"cu", group=True, mark=b"mark"), [[ENTRY]]),
     ({"do": "changes", "from_now": True}, "changes", t.ChangesRequest("t", from_now=True, options=options()), ...),
@@ -108,8 +108,8 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
      t.ChangesRequest("t", b"before", share=3, shares=8, options=options(**level(8))),
      [{"kind": "snapshot_begin", "position": "before"}, {"kind": "change", "key": "cup", "entry": ENTRY, "position": "before"},
       {"kind": "snapshot_end", "position": "position"}]),
-    # A library sends these requests by itself, before a call. The suite replaces the library's name with `client`, and raises the epoch to
-    # trigger the ring request.
+    # A library sends `hello` and `ring` on its own initiative. Before comparing, the suite replaces the library's name in `hello` with
+    # "client". It triggers `ring` by raising the node's epoch.
     ({"do": "get", "key": "cup"}, "hello", t.HelloRequest("client", API_VERSION), ...),
     ({"do": "get", "key": "cup"}, "ring", t.RingRequest(epoch=1, addresses=7), ...),
 ]

@@ -42,7 +42,7 @@ class Arrival:
         return is_open(self.plug)
 
     def cut(self) -> None:
-        """Closes the connection of this request from outside its step."""
+        """Closes the connection on which this request arrived. A case can call this at any time, not only in a script step."""
         with contextlib.suppress(OSError):
             self.plug.shutdown(socket.SHUT_RDWR)
 
@@ -220,12 +220,13 @@ def answer(after: float = 0, **fields: Any) -> Step:
 
 
 def held(key: bytes, **fields: Any) -> Step:
-    """Holds the standard response until a request for `key` is queued behind it or the connection closes. Later requests get no response."""
+    """Withholds the response until a request for `key` arrives on the same connection, or the connection closes. The response therefore
+    comes late, when the client is already waiting for its next call. Later requests get no response."""
     late = answer(**fields)
 
     def step(arrival: Arrival) -> None:
         while (waits := arrival.plug.recv(65536, socket.MSG_PEEK)) and key not in waits:
-            time.sleep(0.01)  # The queued request is not for `key` yet, so it is a retry of the held call.
+            time.sleep(0.01)  # So far, only retries of the withheld call have arrived.
         late(arrival)
     return in_turn(step, silent)
 

@@ -25,13 +25,13 @@ def hold(arrival: Arrival, is_over: Callable[[], object] = lambda: False) -> boo
         if select.select(watched, [], [], 0.02)[0]:
             if not arrival.is_open():
                 raise ConnectionResetError
-            watched = []  # Another request has arrived, which must wait as it would at a real node.
+            watched = []  # The data is a pipelined request. Leave it queued, as a real node would, and stop watching the socket.
     return True
 
 
 def waits_for(state: Callable[[], object]) -> Step:
-    """Serves wait_for_write. The mark from which a long poll continues consists of the node's address and of `state()`, which every write
-    must change."""
+    """Returns a step that serves wait_for_write. The response has a mark, made of the node's address and `state()`, and a request is held
+    for as long as its mark is still current. Every write must therefore change `state()`."""
     def step(arrival: Arrival) -> None:
         def mark() -> bytes:
             return f"{arrival.node.address} {state()}".encode()

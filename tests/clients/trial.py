@@ -19,8 +19,8 @@ from scripted_node import Node
 
 PATIENCE = 40  # the seconds allowed for any command, after which the case fails
 PATIENCE_PER_CALL = 0.25  # further seconds allowed for each call in a `many` command, whose calls a busy machine may serve one at a time
-# The timeout of calls unless a case sets its own. A library fails over after a quarter of it, so it is long enough that a busy machine is
-# not mistaken for a node that hangs.
+# The timeout of calls, unless a case sets its own. A library fails over after a quarter of the timeout, so the value is large to keep a
+# busy machine from looking like a hung node.
 TIMEOUT_MS = 30_000
 TOO_BUSY = "the machine was too busy for the scripted nodes to keep their times"
 
@@ -69,10 +69,10 @@ def until(what: str, holds: Callable[[], object], seconds: float = PATIENCE) -> 
 
 
 def attempts(count: int, stall_s: float) -> Iterator[None]:
-    """Yields `count` times, for a case that depends on the scripted nodes' timing and returns at its first success.
+    """Yields once for each of up to `count` attempts of a case that depends on timing. The case leaves the loop at its first success.
 
-    An attempt does not count if this process, and so every scripted node, was held up for `stall_s`. If that is still happening
-    after PATIENCE seconds, the case has shown nothing about the library, and is skipped."""
+    An attempt does not count if this process, which runs the scripted nodes, stalled for `stall_s` during it. If the stalls go on for
+    PATIENCE seconds, the case is skipped."""
     ticks, is_over = [time.monotonic()], threading.Event()
 
     def tick() -> None:

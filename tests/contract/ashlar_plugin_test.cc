@@ -113,7 +113,7 @@ void check_promises(const Suite& suite, const std::vector<std::string>& promises
     }
 }
 
-/// Returns the contract revision to test against. It is determined here, as only the loader can identify older modules.
+/// Returns the revision of the contract to test against: the module's own, or an earlier one from --promise revision=N.
 std::uint32_t revision_to_check(const Descriptor& plugin, const std::vector<std::string>& promises) {
     std::uint32_t revision = plugin.revision;
     for (const std::string& given : promises)

@@ -45,8 +45,8 @@ inline std::uint64_t outside_promise(const std::string& name, std::uint64_t usua
     return found == promises.end() ? usual : std::strtoull(found->second.c_str(), nullptr, 10);
 }
 
-/// The module's descriptor, or nullptr if the suite runs on the plugins that are linked into it. As in the server, it
-/// is a copy with all current fields. Its revision is the one whose rules the plugin is checked against.
+/// Returns the descriptor of the third-party plugin, or nullptr if the suite tests the bundled plugins. The descriptor
+/// is a copy, padded to the current size, and its `revision` is the contract revision to test against.
 inline const Descriptor* outside_plugin() {
     static const Descriptor* const found = []() -> const Descriptor* {
         const char* path = std::getenv("ASHLAR_PLUGIN_MODULE");

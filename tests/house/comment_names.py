@@ -39,7 +39,7 @@ class Sources:
 
     def __init__(self, root: pathlib.Path) -> None:
         self.files: set[str] = set()  # Every suffix of every path, so that partial paths are found.
-        # For each word, the files that contain it, without their extensions.
+        # Maps each word to the files that contain it. Extensions are dropped, so that a source file and its header count as one.
         self.places: dict[str, set[str]] = collections.defaultdict(set)
         self.comments: list[tuple[str, str, re.Match[str]]] = []
         for path, text in texts(root):

@@ -76,7 +76,7 @@ class Addresses(unittest.TestCase):
         self.assertEqual(sorted(one["address"] for one in addresses), ["%s:7311" % address for address in advertised])
 
     def test_a_node_advertises_its_address_in_the_cluster_network_not_the_client_network(self):
-        """Only n1 is also attached to a client network, which is its first interface."""
+        """n1 has two interfaces, and its first one is in a client network that the other nodes cannot reach."""
         for net in "in", "back":
             self.net(net)
         self.machines(3)

@@ -186,8 +186,8 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         self.cluster.restart(0)
         said = self.start("4")
         wait_until("a fourth member", lambda: self.members() == ["n1", "n2", "n3", "node-2"], 3 * PATIENCE_S)
-        # The fast clock dated the failures of both racks in the future. The second run treats both as happening now, so the reason
-        # in parentheses may be that of either rack.
+        # Ignore the reason in parentheses, which may now be that of either rack. The first run's fast clock dated both failures in the
+        # future, so the second run cannot tell which came last.
         remembered = sentence.partition("(")[0]
         self.assertIn(remembered, said())
         wait_until("it is told again", lambda: remembered in self.ashlar("status"))

@@ -345,8 +345,8 @@ class OneNode(Cases):
             self.assertIn(b"run the same command again", said)
 
         wait_for_lasting_files(self.daemon, self.workspace.file("scratch"))
-        # Four files are copied at a time, and every backup has three files that the next one cannot reuse. When the eighth copy
-        # begins, at least one reusable file is therefore complete. The command makes that copy and all later ones hang.
+        # Make the eighth upload and all later ones hang. Four uploads run at a time, so four files are complete by then. At most three of
+        # those cannot be reused, which leaves at least one for the next backup.
         stuck = "; [ $(ls %s | grep -c [.]data) -lt 8 ] || case $ASHLAR_BACKUP_FILE in *.data) sleep 600;; esac" % bucket
         interrupted(lambda: sum(name.endswith(".data") for name in os.listdir(bucket)) >= 8, "backup", "create",
                     **{**commands, "ASHLAR_BACKUP_TO_COMMAND": commands["ASHLAR_BACKUP_TO_COMMAND"] + stuck})

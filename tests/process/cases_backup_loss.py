@@ -53,7 +53,7 @@ class Losses(unittest.TestCase):
 
 class Counts(Losses):
     def test_a_backup_counts_every_entry_exactly_once(self):
-        """The node holds more entries than it counts in one batch, including a tombstone."""
+        """The node counts its entries in batches, so the test stores more than one batch. One of the entries is a tombstone."""
         for engine in ("lsm", "memory"):
             self.place = self.workspace.file(engine + "-backups")
             daemon = self.workspace.daemon(engine, storage_engine__use=engine, **UNHURRIED).start()

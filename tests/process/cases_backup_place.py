@@ -241,8 +241,8 @@ class Retention(Places):
 
     def test_killed_backups_do_not_block_the_next_backup(self):
         for number in range(4):
-            # An upload proves that the backup has created a checkpoint on the node. Counting checkpoints would be unreliable,
-            # because the node may have removed an earlier one.
+            # Kill the backup once its first upload begins, because it must have created a checkpoint on the node by then. Waiting for the
+            # number of checkpoints to grow would be unreliable, because the node may remove an earlier one.
             began = self.workspace.file("began-%d" % number)
             slow = {**self.commands, "ASHLAR_BACKUP_TO_COMMAND": "touch '%s'; sleep 30" % began}
             with subprocess.Popen([ASHLAR, "backup", "create"], env={**self.cli.environment, **PLUGINS, **slow}, stderr=subprocess.DEVNULL) as process:

@@ -161,7 +161,7 @@ class Company(Certificates):
         own = Authority(self.folder)
         for number, units in enumerate(("platform/OU=node", "node/OU=platform")):
             key, certificate = own.issue("node1", units, "serverAuth,clientAuth", "IP:127.0.0.1")
-            # Configure a cluster, because a single node does not need OU=node in its certificate.
+            # Give the node seeds, because OU=node is required only of nodes that have peers.
             daemon = self.workspace.daemon("units%d" % number, node__name="node1", security__mode="required", security__key=key,
                                            security__certificate=certificate, security__authority=own.certificate,
                                            cluster__seeds="127.0.0.1:1", cluster__initial_size="2", listen__peers="127.0.0.1:0",

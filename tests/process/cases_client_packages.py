@@ -100,8 +100,8 @@ console.log(await refusal(counters.increment('c', 0.5)), await refusal(counters.
 console.log(await refusal(counters.increment('c', 1, { max: 2n ** 60n })), (await counters.get('c')).exists)  // Rejected false
 """
 
-# A program that checks the entry point `module`, which bundlers use. In a bundle, `require` fails for the built-in modules of
-# Node.js, so that entry point must import all of them for the library.
+# A program that checks the package's entry point for bundlers (`module`). Bundled code cannot `require` the built-in modules of Node.js, so
+# that entry point must import them and pass them to the library.
 AS_BUNDLED = """
 import { connect } from 'ashlar'
 import system from './node_modules/ashlar/lib/system.js'
@@ -379,9 +379,10 @@ class Packages(Project):
         self.assertEqual(self.run_in(folder, "node", "--input-type=module", "-e", example).splitlines(), printed(example))
 
     def served(self, clone):
-        """Returns an environment in which git fetches git.shop.example, the server in the documentation, from a local clone.
-        Nothing else is contacted: GOPRIVATE is used because GOPROXY=direct would look up the module path at example.org, and a git
-        that ignores GIT_CONFIG_COUNT fails at a proxy that does not exist."""
+        """Returns an environment in which git fetches from the local `clone` instead of git.shop.example, the server in the documentation.
+
+        Nothing else is contacted. GOPRIVATE is used because GOPROXY=direct would look up the module path at example.org. If git is too old
+        to support GIT_CONFIG_COUNT, its request fails at a dummy proxy."""
         return {**go_alone(), "GOFLAGS": "-mod=mod -modcacherw", "GOPRIVATE": "git.shop.example", "https_proxy": "http://127.0.0.1:1",
                 "GIT_ALLOW_PROTOCOL": "file:https", "GIT_CONFIG_COUNT": "1",
                 "GIT_CONFIG_KEY_0": "url.file://%s.insteadOf" % clone, "GIT_CONFIG_VALUE_0": "https://git.shop.example/ashlar"}

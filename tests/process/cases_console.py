@@ -493,8 +493,8 @@ class Visiting(unittest.TestCase):
             self.assertEqual((len(ends), max(ends) <= width - 3), (8, True), ends)
         browser.size(1280, 900)
         browser.until("% of the capacity of 3 nodes", ".wall")
-        # A click must get feedback even if the playground does not respond. The same script reads the feedback, because the page
-        # shows it for only ten seconds.
+        # A click must show a message even if the playground never responds. Click and read in one script, because the message disappears
+        # after ten seconds.
         said = browser.run("""
             const ask = window.fetch;
             window.fetch = (url, asked) => (asked?.method === 'POST' ? new Promise(() => {}) : ask(url, asked));

@@ -117,7 +117,7 @@ class InABrowser(WithTickets):
             self.does("admin", line)
         self.run_as("report", "get k")
         browser.until("report", "#unnamed")
-        browser.until("Serial number", "#revoked")  # The revocation was the last change, and the page fetches it in a separate request.
+        browser.until("Serial number", "#revoked")  # Wait for the revocation too, which the page fetches separately.
         browser.until("1 of 2 tables is restricted. The cluster is not restricted", ".lead")
         self.assertEqual(self.rows("users"), [["<i>" + LONG, "–", "carts", "–"], ["admin", "admin", "–", "–"],
                                               ["auditor", "status", "–", "–"], ["shop", "–", "carts", "carts"]])

@@ -68,8 +68,8 @@ class StoppedNode(unittest.TestCase):
             with start_conversion(self.daemon, target) as process:
                 next(line for line in process.stdout if line.startswith(stage))
                 process.kill()
-            # The kill may hit a later stage. The node then either starts with the old engine, or asks the operator to finish the
-            # conversion or to configure the new engine.
+            # The conversion may have got further before the kill arrived. The node must either start with the old engine, or ask the
+            # operator to finish the conversion or to configure the new engine.
             check = subprocess.run([*self.daemon.command, "--check-config", "--set", "storage_engine.use=" + engine], capture_output=True, text=True)
             if check.returncode == 0:
                 self.assert_serves(engine)

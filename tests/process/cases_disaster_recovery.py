@@ -292,7 +292,7 @@ class LostData(TwoSites):
             ok(self.source, "table", "create", table, "--changes", "1h", *([] if table == "plain" else ["--resolver", table]))
             ok(self.source, *line.split(), "-t", table)
         with self.source_going_back():
-            time.sleep(1.5)  # Age the writes above. The mirror treats a write just before its recovery point as possibly still in flight.
+            time.sleep(1.5)  # Age the writes above, because the mirror assumes that very recent writes may still have been in flight.
             for table, lines in after.items():
                 for line in lines:
                     ok(self.source, *line.split(), "-t", table)
@@ -313,7 +313,7 @@ class LostData(TwoSites):
         self.run_all(self.source, "t", *("update %s --add a --add z" % key for key in keys[:3]),
                      *("update %s --field n --increment 1" % key for key in keys[3:]))
         with self.source_going_back():
-            time.sleep(1.5)  # Age the writes above. The mirror treats a write just before its recovery point as possibly still in flight.
+            time.sleep(1.5)  # Age the writes above, because the mirror assumes that very recent writes may still have been in flight.
             self.run_all(self.source, "t", "update set --add b --remove z", "update added --add b", "update removed --add b",
                          "update map --field n --increment 50", "update grown --field m --increment 7")
             self.mirror("t")
@@ -388,7 +388,7 @@ class LostData(TwoSites):
             ok(self.source, "table", "create", table, "--changes", "1h", *(["--resolver", table] if table in resolvers else []))
             self.run_all(self.source, table, "put a 1", *(["remove a"] if table in resolvers else []))
         with self.source_going_back():
-            time.sleep(1.5)  # Age the writes above. The mirror treats a write just before its recovery point as possibly still in flight.
+            time.sleep(1.5)  # Age the writes above, because the mirror assumes that very recent writes may still have been in flight.
             for table in resolvers:
                 ok(self.source, "put", "a", "2", "-t", table)
                 self.mirror(table)

@@ -197,7 +197,7 @@ class OfAService(unittest.TestCase):
         self.assertTrue(self.starts())
         found = self.checks()
         self.assertIn("running; serving", found["service"]["measured"])
-        of_this_machine = {"clock", "file system"}  # The test machine's file system is in memory.
+        of_this_machine = {"clock", "file system"}  # These checks may fail here. For example, the file system is in memory.
         self.assertEqual({name for name, check in found.items() if not check["good"]} - of_this_machine, set())
         self.machine.write("/etc/ashlar/ashlar.yaml", "listen:\n  clients: 127.0.0.1:7312\n")
         self.assertFalse(self.starts())

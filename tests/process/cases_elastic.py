@@ -129,8 +129,8 @@ class Elastic(ChangingCluster):
         added = [self.add_node(name) for name in ("n4", "n5", "n6")]
         planned = self.change("--join", "n4", "--join", "n5", "--join", "n6")
         self.assertLessEqual(planned["moved_over_least_milli"], 1100)
-        # Kill and restart a joining node, and n3, which streams data to it and may also be the node that drives the ring change
-        # (the voter with the lowest ID). n1 and n2 serve the traffic and stay up.
+        # Kill and restart a joining node and n3, which streams data to it. If n3 has the lowest ID, it also coordinates the ring change. n1
+        # and n2 serve the traffic and stay up.
         added[0].kill()
         added[0].start()
         with self.cluster.operator(0) as operator:

@@ -215,7 +215,7 @@ class Files(unittest.TestCase):
 
     def test_an_interrupted_export_leaves_no_file(self):
         told = threading.Event()
-        # An interrupted export waits for its request in flight, so the stub node drops that request once the signal has been sent.
+        # The stub node holds its last request until the signal has been sent. It then drops the request, or the export would keep waiting.
         with StubNode(**self.pages(3, lambda _: told.wait() and None)) as node:
             process = subprocess.Popen([ASHLAR, "export", "-o", self.file, "--timeout", SLOWEST_ANSWER],
                                        env=Cli(endpoints=node.endpoint).environment, stderr=subprocess.PIPE)

@@ -153,8 +153,8 @@ class Follow(OneNode):
 
     def test_a_signal_ends_a_follower_whose_reader_has_stalled(self):
         position = self.table("stalled", ["%d%s" % (number, "k" * 1000) for number in range(200)])
-        # The follower blocks in two ways: with a position file it waits for its first line to be read, and without one it fills the
-        # pipe.
+        # Nobody reads the pipe. Without a position file, the follower blocks once the pipe is full. With one, it already blocks waiting for
+        # its first line to be read.
         for options in ([], ["--position", position]):
             reader, writer = os.pipe()
             with open(reader), open(writer, "w"):
@@ -321,8 +321,8 @@ class Failures(WholeCluster):
         fill(cli, "seats", keys)
         self.cluster.pause(1)
         self.cluster.pause(2)
-        # These writes cannot reach a majority, but the first node stores them for the keys that it leads and records them in its
-        # change log.
+        # These writes fail for lack of a majority. The first node still stores those whose keys it leads, so its change log has uncommitted
+        # writes.
         items = [PutItem(key=key.encode(), value=b"doubtful", overwrite=True) for key in keys]
         with self.cluster.store(0) as store, contextlib.suppress(StoreError):
             written = store.multi_put(MultiPutRequest(table="seats", items=items, options=RequestOptions(timeout_ms=500)))

@@ -43,7 +43,7 @@ class KeepAlive(unittest.TestCase):
             for _ in range(10):
                 probes = self.probes_of_a_silent_machine(daemon)
                 if probes >= 3:
-                    break  # The kernel shows the third probe for only a second, so a lower count is retried.
+                    break  # Otherwise retry: the count of 3 is visible for only a second, and may have been missed.
             self.assertEqual(probes, 3)
 
     def probes_of_a_silent_machine(self, daemon):

@@ -20,8 +20,8 @@ BACKUP = {"enabled": True, "claimName": "backups", "tlsSecretName": "client"}
 
 
 def node_environment(objects, record=None):
-    """Returns the environment of the first pod of the rendered `objects`. If `record` is given, the pod reads the ConfigMap of that
-    other rendering."""
+    """Returns the environment variables of the first pod in the rendered chart `objects`. `record` is another rendering of the chart, whose
+    ConfigMap the pod then reads instead of its own."""
     return chart.environment(record or objects, objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0], "ashlar-0")
 
 
@@ -241,7 +241,7 @@ class Pods(unittest.TestCase):
         refused = self.shrink(scaling={"automatic": False})
         self.assertEqual((refused.returncode, self.members()), (1, self.names))
         self.assertIn(b"these nodes hold data: ashlar-3", refused.stdout)
-        # Record a release with three replicas, so that the fourth node looks as if `kubectl scale` had added it.
+        # Publish the ConfigMap of a three-node release, so that the fourth node looks as if `kubectl scale` had added it.
         self.machines.record(chart.render()["ConfigMap"]["data"])
         refused = self.shrink()
         self.assertEqual((refused.returncode, self.members()), (1, self.names))

@@ -73,8 +73,8 @@ class OlderCopy(unittest.TestCase):
         node = self.cluster.daemons[2]
 
         def gave_up():
-            """Starts the node and returns whether the start was refused. If no peer responds in time, the node starts and learns
-            only later that it is outdated. It is then stopped, and its next start must be refused."""
+            """Starts the node and returns whether it refused to run. If its peers respond too slowly, the node starts and finds out only
+            later that its data is outdated. It is then stopped, so that the caller can try again."""
             node.launch()
             wait_until("an end, or its word", lambda: not node.alive() or READY.search(node.log()) and "outdated copy" in node.log())
             return not node.alive() or node.terminate() is None
@@ -114,8 +114,8 @@ class OlderCopy(unittest.TestCase):
         self.refused()
 
     def test_if_all_nodes_start_at_once_an_outdated_copy_loses_no_write(self):
-        """No running node remembers the newer state, so the copy cannot be refused. It must still not reuse the dots of the writes
-        that it has forgotten."""
+        """The whole cluster restarts, so no peer can tell that the third node's data directory is an old copy, and the node starts. Its new
+        writes must still not reuse the dots of writes that it made after the copy was taken."""
         self.back_up()
         self.cluster.restart(2)
         self.cluster.wait_settled()

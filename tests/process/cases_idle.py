@@ -19,6 +19,6 @@ class Idle(OneNode):
             time.sleep(2)
             return self.sleeps() - before < 25 * (time.monotonic() - began)
 
-        # Allow a retry, because the first interval may overlap with startup. Allow only three, because a busy machine lowers the
-        # count, and with many attempts a node that wakes too often would eventually pass.
+        # Measure up to three times, because the first interval may overlap with startup. More attempts would let a faulty node pass by
+        # chance, because a busy machine lowers the count.
         self.assertTrue(any(is_quiet() for _ in range(3)), "the loop woke up more than 25 times a second")

@@ -132,8 +132,8 @@ class OtherEndpoints(unittest.TestCase):
                 return take(request) if turn[0] < 4 else ending(request)
 
             with StubNode(multi_put=dying, ring=ring) as first, StubNode(multi_put=take, ring=ring) as second:
-                # The second node is listed several times, because each endpoint is tried only once and the stubs may be slow to
-                # respond.
+                # List the second node five times to allow retries: the import tries each listed endpoint only once, and a stub may respond
+                # late.
                 endpoints = ",".join([first.endpoint] + 5 * [second.endpoint])
                 code, report = Cli(endpoints=endpoints).json("import", file, "--timeout", "2s")
             self.assertEqual((code, report["stored"], report["complete"]), (0, 1000, True))
@@ -233,8 +233,8 @@ class Files(OneNode):
             return subprocess.run([ASHLAR, "import", "-", *words], stdin=pipe, capture_output=True, env=self.cli.environment)
 
     def test_text_that_is_not_utf_8_is_detected_in_a_pipe_before_anything_is_stored(self):
-        """As with a file, nothing is stored and the error names the option. Only slow or very long input is stored before all of
-        it has been checked."""
+        """As with a file, nothing is stored, and the error says which option to use. This holds unless the piped input is slow or very
+        long, in which case the import starts storing before it has checked everything."""
         last = "last,Zürich\n".encode("latin-1")
         for name, head, row, end in (("csv", b"id,name\n", b"%d,tea\n", last),
                                      ("json", b"", b'{"key":"%d","value":"tea"}\n', b'{"key":"last","value":"Z\xfcrich"}\n')):

@@ -264,7 +264,7 @@ class Upgrades(Release):
         self.refused("podLabels.new=yes", "ashlar-0 is not ready, and the rollout would stop ashlar-1")
         self.repair()
         self.settle()
-        # Pods of the previous chart read the ConfigMap at every start, so a new setting must not appear there.
+        # A new setting must stay out of the ConfigMap, because pods of the previous chart would pick it up when they restart.
         self.upgrade("settings.log.level=loud,rollout.strategy=OnDelete")
         self.assertNotIn("ASHLAR_LOG_LEVEL", self.api.get("configmaps/ashlar")["data"])
         self.upgrade("settings.log.level=info,rollout.strategy=RollingUpdate,zones.enabled=true,zones.source=podLabel", *WAIT)

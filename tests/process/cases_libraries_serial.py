@@ -203,7 +203,8 @@ class Fence(WithSerialTable):
                     program.process.send_signal(signal.SIGCONT)
 
         def work(program, place):
-            """Runs this library's part of the 100 clients. A client whose write the file refuses tries again."""
+            """Runs this library's share of the 100 clients, each of which takes the lock and writes the file. A client tries again if the
+            file rejects its fencing token."""
             left, told = len(range(place, 100, libraries_here)), []
             with file.door(program) as door:
                 while left:

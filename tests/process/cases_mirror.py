@@ -95,7 +95,7 @@ class TwoClusters(unittest.TestCase):
         ok(self.target, "table", "alter", "parts", "--no-mirror-target")
         for line in ("put 1/kept wrong", "remove 2/kept", "put extra x"):
             ok(self.target, *line.split(), "-t", "parts")
-        # The mirror takes these differences for data that the source has lost, so the loss must be accepted first.
+        # To the mirror, these changes to the target look as if the source had lost data, so it refuses to go on without --accept-loss.
         checked = self.mirror("parts", "--accept-loss", self.refusal("parts", "--check").split("--accept-loss ")[1].split()[0])
         self.assertEqual((checked["written"], checked["removed"]), (2, 1))
         self.assert_equal_tables("parts")
@@ -284,5 +284,5 @@ class GrowingSource(ChangingCluster):
         self.assertEqual(len(self.members()), 4)
         from_source, from_target = (ok(cli, "export", "-t", "t").splitlines() for cli in (source, target))
         self.assertGreater(len(from_source), 800)
-        # A write that timed out may have left siblings, whose dots differ between clusters.
+        # Skip keys with siblings, which a timed-out write may have left. Their lines include dots, which differ between the clusters.
         self.assertEqual(*([line for line in lines if '"siblings"' not in line] for lines in (from_source, from_target)))

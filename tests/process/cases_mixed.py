@@ -71,7 +71,7 @@ class Mixed(unittest.TestCase):
         """Waits until `verify` finds the replicas equal on every node, asking with both the current and the released CLI."""
         for daemon, build in zip(cluster.daemons, (NEW, NEW, OLD, OLD)):
             wait_until("equal replicas, asked of " + daemon.name, lambda: Cli(daemon, build=self.build(build))("verify").returncode == 0)
-        # Repair could hide a message that one version sends and the other rejects, so check the counters too.
+        # Also check that no node has rejected a message from the other version, because repair would hide the effect of that.
         for number in range(len(cluster)):
             refused = {fact.name: fact.text for fact in cluster.status(number, True).counters
                        if fact.name.endswith(NOT_UNDERSTOOD) and fact.text != "0"}

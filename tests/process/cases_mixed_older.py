@@ -1,5 +1,5 @@
-"""Current nodes in a cluster with nodes of 0.8.0, of 0.6.0, which lacks several features, and of 0.2.0, which is rejected (see
-cases_mixed.py)."""
+"""Current nodes in a cluster with older releases: 0.8.0, 0.6.0 (which lacks several features) and 0.2.0 (which is rejected). See
+cases_mixed.py."""
 
 import os
 

@@ -280,8 +280,8 @@ class Pages(unittest.TestCase):
         asked_at = 0.0
 
         def asked_again():
-            """Sends SIGTERM at most every five seconds and returns whether the node is shutting down. A signal soon after the first
-            is ignored, and one too many ends the process at once."""
+            """Repeats SIGTERM, and returns whether the node is shutting down. The signals are five seconds apart, because the node ignores
+            one that closely follows the first, and exits at once if it gets too many."""
             nonlocal asked_at
             if time.monotonic() - asked_at > 5:
                 daemon.process.send_signal(signal.SIGTERM)

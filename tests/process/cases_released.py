@@ -107,11 +107,11 @@ class FirstReleasedData(Released):
     playground_tables = 2
 
     def check_node(self, daemon, prefix, tables):
-        """Lets a subclass check the features that its release added to the single node. The files with the expected data begin with
-        `prefix`."""
+        """A hook with which a subclass checks its release's new features on a single node. `prefix` begins the names of the files with the
+        expected data."""
 
     def check_playground(self, cluster, tables):
-        """Lets a subclass check the features that its release added to the three-node playground."""
+        """A hook with which a subclass checks its release's new features on the three-node playground."""
 
     def unpack(self, name):
         unpack(name, self.workspace, os.path.join(DATA, self.commit))
@@ -284,7 +284,7 @@ class NewerData(unittest.TestCase):
                     with open(path, "r+b") as file:
                         content = bytearray(file.read())
                         content[place:place + 4] = (900).to_bytes(4, "little")
-                        content[place - 1] ^= 1 if place < 0 else 0  # Also change the checksum in an SSTable's footer, as a newer format would.
+                        content[place - 1] ^= 1 if place < 0 else 0  # In an SSTable's footer, a newer format would also have another checksum.
                         file.seek(0)
                         file.write(content)
                     daemon = workspace.daemon("newer", node__name="solo", cluster__name="kept", node__data_directory=data)

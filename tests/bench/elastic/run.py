@@ -229,8 +229,7 @@ def measure(keys: int, quiet_s: float, join_only: bool, latency_only: bool) -> d
         if latency_only:
             found["joins_with_clients"], joining = under_load(move, join=["n4"])
         else:
-            # Nodes throttle rebalancing while the latency of recent client requests is high, so wait until the load has left that
-            # metric.
+            # Nodes throttle rebalancing while recent client requests were slow, so wait until their p99 metric is back at 0.
             wait_until("clients are forgotten", lambda: not any(cluster.counter(number, "request_client_p99_us") for number in range(3)))
             joins = move.run(share, join=["n4"])
             copy = copy_s(workspace.path, joins["copied_bytes"])

@@ -69,7 +69,7 @@ class Counted:
 
     def tell(self, *words: str) -> None:
         for daemon in self.daemons:
-            # Otherwise vgdb would interrupt a node that is slow to respond, and the interruption would be counted.
+            # --max-invoke-ms=0 stops vgdb from interrupting a node that is slow to respond, which would add instructions to the count.
             subprocess.run(["vgdb", "--max-invoke-ms=0", "--pid=%d" % daemon.process.pid, *words], check=True, capture_output=True, timeout=120)
 
     def count(self, work: Callable[[], None]) -> int:
@@ -100,7 +100,8 @@ def measure(nodes: int, folder: str, verbose: bool, has_feed: bool) -> dict[str,
         cluster = Cluster(workspace, nodes, **settings)
         counted = Counted(cluster.daemons, folder, workspace.path)
         cluster.start()
-        # Under valgrind on a busy machine, many requests would be recorded as slow. Builds before 0.10.0 reject this setting.
+        # Raise the slow log's threshold, or under valgrind many requests would be logged. Builds before 0.10.0 reject --slow-ms, which is
+        # ignored.
         Cli(cluster.daemons[0])("table", "alter", "default", "--slow-ms", "3600000", *(["--changes", "1h"] if has_feed else []))
         with cluster.store(0) as store:
             contexts = {b"key:%d" % number: b"" for number in range(KEYS)}

@@ -64,7 +64,7 @@ class Benchmarks:
         return self.told(ROOT / "tests/bench" / name, f"--build={self.build}", *words)
 
     def cpu_time(self, ours: str, rival: str, sync: str, target: float, workload: str = "a") -> Iterator[Row]:
-        # --quick only shortens the run, because the ratio depends on the amount of data.
+        # --quick shortens the run but keeps the number of keys, because the ratio depends on the amount of data.
         told = self.script("workloads/ycsb.py", "--stores", ours + "," + rival, "--sync", sync, "--workloads", workload, "--phases", "closed",
                            *(self.keys or ["--keys", "200000"]), *(self.seconds or ["--seconds", "8" if self.quick else "30"]))
         titles = [told["stores"].get(name, {"title": name})["title"] for name in (ours, rival)]

@@ -11,7 +11,7 @@ protected:
         PersistentEngineTest::SetUp();
     }
 
-    /// Applies and syncs one new key a second after the previous one, with the maintenance that a node would run.
+    /// Advances the clock by a second, runs the engine's maintenance, and then writes and syncs one new key.
     Result<void> write_one(Rig& rig) {
         now_ = now_ + seconds(1);
         (void)rig.maintain(now_, 100);
@@ -23,7 +23,7 @@ protected:
         return applied ? synced : applied.error();
     }
 
-    /// Writes until the engine reports a full disk, and checks its state. The limit allows for a preallocated log.
+    /// Writes until the engine reports a full disk, and checks its state. A preallocated log may first absorb 20 MB.
     void write_until_full(Rig& rig) {
         Result<void> written;
         for (int n = 0; written && n < 20'000; ++n) written = write_one(rig);
@@ -67,7 +67,7 @@ TEST_P(EngineSpace, WritesResumeWhenAFullDiskHasSpaceAgain) {
     expect_recovery(rig);
 }
 
-/// Appends fail although the disk reports free space, as with a quota or when another program fills the disk.
+/// The test fails all appends although the disk reports free space, as a disk quota or another program could.
 TEST_P(EngineSpace, ASyncThatFailsForLackOfSpaceSucceedsOnceThereIsSpace) {
     Rig rig(GetParam(), disk_);
     ASSERT_TRUE(rig.open()) << rig.log();

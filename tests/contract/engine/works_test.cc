@@ -20,8 +20,8 @@ ON_PERSISTENT_ENGINES(EngineStores);
 /// A rendezvous at which the worker waits until the event loop has written.
 class Crossing {
 public:
-    /// Pauses the worker and checks that `bytes` has not changed meanwhile; other threads are not paused. Returns a
-    /// copy of the original bytes.
+    /// On the worker thread, waits while the event loop writes, and records whether `bytes` changed meanwhile. On other
+    /// threads it does not wait. Returns a copy of the original bytes.
     Bytes pass(View bytes) {
         Bytes before(bytes);
         if (wait() && bytes != before) changed_ = true;

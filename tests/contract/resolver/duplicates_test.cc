@@ -18,8 +18,8 @@ protected:
             GTEST_SKIP() << "timestamps decide when blind puts replace each other";
     }
 
-    /// Applies a change with this request ID to the entry `held`, and returns the result. As in the kernel, the ID is
-    /// not recorded if timestamps decide between writes.
+    /// Applies a change with the request ID `id` to the entry `held`, and returns the new entry. As in the kernel, the
+    /// ID is not recorded for last-write-wins resolvers.
     Bytes made(View held, Change change, std::uint8_t id, WallTime horizon = WallTime{0}) const {
         change.request.bytes[0] = id;
         const Result<Bytes> entry = used_.update(held, change, {!GetParam().merges(), false, change.wall, horizon});

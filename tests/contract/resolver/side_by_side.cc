@@ -8,7 +8,7 @@ namespace ashlar::contract {
 
 namespace {
 
-/// Returns an entry that holds only this removal's tombstone, by first writing a value for it to remove.
+/// Returns an entry that holds only the tombstone of `removal`. It first writes a dummy value to remove.
 Result<Bytes> removed_alone(const ConflictResolver& resolver, Change removal) {
     const std::string value = Values::written("to be removed");
     Change before = removal;

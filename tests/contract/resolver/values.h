@@ -10,7 +10,7 @@
 
 namespace ashlar::contract {
 
-/// Maps names to stored values and back. A value that was never written, such as a sum, is its own name.
+/// Maps a test's value names to the stored values and back. name_of() returns an unknown value, such as a sum, as is.
 class Values {
 public:
     static std::string written(const std::string& name) {
