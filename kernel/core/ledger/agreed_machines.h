@@ -14,7 +14,7 @@ void name_machines(Agreed& agreed, std::span<const std::string> names);
 /// Returns the name of a member's machine, or an empty string if the node has its own machine or is not a member.
 std::string machine_name(const Agreed& agreed, NodeId node);
 
-// The following functions are only for agreed.cc.
+// These helpers validate, prune and encode the machine names. Only agreed.cc calls them.
 bool has_machines(const Agreed& agreed);
 void forget_unused_machines(Agreed& agreed);
 void put_machines(kit::Writer& out, const Agreed& agreed);

@@ -6,7 +6,7 @@
 
 namespace ashlar::ledger {
 
-/// Whether the rebalancing supersedes earlier ones in a way that nodes before protocol 5 cannot read.
+/// Whether nodes before protocol 5 cannot read the rebalancing: it has too many earlier rings, or moves data to one.
 bool is_overtaken(const port::RingMove& move);
 /// Encodes a rebalancing. With `as_differences`, earlier rings may be written as differences from the target ring.
 void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, bool overtaken, bool as_differences);

@@ -16,7 +16,7 @@ struct Agreed;
 struct Departure {
     NodeId node;
     std::string datacentre;
-    Epoch no_writes_from;  ///< The member stored no more writes as a replica once it knew this epoch.
+    Epoch no_writes_from;  ///< From this epoch on, the member no longer stored writes as a replica.
     Epoch epoch;           ///< The first epoch without the member.
     bool operator==(const Departure&) const = default;
 };

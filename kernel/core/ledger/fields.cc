@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::size_t text_max = 1024;
 
-// Encoders for the types of the table settings in release 0.1.0. The generic overloads skip all later types.
+// Encode (put) and decode (take) the table settings of release 0.1.0. Settings of other types are skipped.
 void put(kit::Writer&, const auto&) {}
 void take(kit::Reader&, auto&) {}
 void put(kit::Writer& out, const Replication& value) {

@@ -52,13 +52,13 @@ public:
     void use(Resolvers used) { used_ = std::move(used); }
     const Resolvers& used() const { return used_; }
     bool refuses(NodeId node) const { return refused_.contains(node); }
-    /// Whether a node is refused as incompatible, and has contacted this node directly since this time.
+    /// Whether `node` is refused as incompatible, and has contacted this node directly since the time `since`.
     bool refuses_since(NodeId node, Instant since) const;
-    /// Returns the incompatible nodes that have contacted this node directly since this time, each with the reason.
+    /// Returns the incompatible nodes that have contacted this node directly since `since`, each with the reason.
     std::map<NodeId, std::string> refused(Instant since) const;
-    /// Returns the protocol version for messages to an address that belongs to no member, which is normally the oldest.
-    /// For a refused node it is the newest common version, because older messages may omit the fields from which that
-    /// node would learn that it is incompatible.
+    /// Returns the protocol version to use for an address that belongs to no member. This is normally the oldest
+    /// version. A node that was refused as incompatible gets the newest version that both nodes speak, because it needs
+    /// the newer fields to find out why it was refused.
     std::uint8_t protocol_at(View address) const;
     /// Describes the most recent refusal. The text is empty if there has been none.
     const std::string& newest_refusal() const { return newest_refusal_; }

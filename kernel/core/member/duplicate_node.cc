@@ -11,9 +11,9 @@ namespace {
 /// Gossip may show this node's ID at another address merely because the node has moved. If the heartbeat at that
 /// address rises this many times, another process must be running there.
 constexpr std::uint32_t rises_enough = 3;
-/// A node that stopped cleanly before its cluster formed may restart with the same incarnation number, and its peers
-/// then report its earlier, higher heartbeat. That ends within this many gossip rounds. After this warm-up, a heartbeat
-/// above the node's own must come from another process.
+/// For this many gossip rounds after a start (the warm-up), peers may still report a higher heartbeat from this node's
+/// previous run, because a node that stopped before its cluster formed can keep its incarnation. After the warm-up, a
+/// higher heartbeat must come from another process.
 constexpr std::uint64_t warm_up_rounds = 30;
 /// After the warm-up, another process has this node's ID if peers report a higher heartbeat this many times.
 constexpr std::uint64_t namesake_counts = 3;
@@ -23,8 +23,8 @@ constexpr std::int64_t gone_rounds = 10;
 /// This node adopts a higher heartbeat that peers report for it at most once per gossip round, and only if it is at
 /// most this far ahead, so that false reports cannot make the heartbeat overflow.
 constexpr std::uint64_t heartbeat_leap_max = std::uint64_t{1} << 32;
-/// After a change of address, this node continues this far above the heartbeat that a peer remembers. That peer may lag
-/// by some rounds, and delayed gossip with a higher heartbeat would otherwise bring the old address back.
+/// After its address has changed, this node raises its heartbeat this far above the one that a peer remembers. The
+/// margin keeps delayed gossip, which still has the old address, from looking newer.
 constexpr std::uint64_t moved_lead = heartbeat_slack / 4;
 
 }  // namespace
@@ -55,7 +55,7 @@ void Members::Impl::about_self(const port::Turn& turn, NodeId from, const wire::
     const Instant now = turn.now.steady;
     wire::RosterEntry& self = roster.self;
     const bool same_incarnation = entry.incarnation == self.incarnation && entry.heartbeat > self.heartbeat;
-    // The peer holds a higher version than this process has written, so publish a new one that the peer will fetch.
+    // The peer's copy of the entry looks newer than this node's own, so publish a new version to replace it.
     if (entry.incarnation == self.incarnation && version_of(entry) > version_of(self)) news.refresh();
     if (entry.incarnation <= self.incarnation && !same_incarnation) return;
     if (!rules.is_confirmed && !same_incarnation) {
@@ -73,8 +73,8 @@ void Members::Impl::about_self(const port::Turn& turn, NodeId from, const wire::
     if (same_incarnation) overtake(entry.heartbeat, is_elsewhere(entry) ? moved_lead : 1);
 }
 
-/// Handles this node's own heartbeat in a peer's digest, and adopts it if it is higher. If the peer holds an entry that
-/// this process cannot have written, this node waits for that entry instead, to check its address.
+/// Handles what a peer's digest says about this node, and adopts the heartbeat if it is higher. It is not adopted if
+/// another process may have written the peer's copy of the entry, because that copy's address must be checked first.
 void Members::Impl::about_self(const wire::HeartbeatMark& mark) {
     const wire::RosterEntry& self = roster.self;
     if (mark.incarnation != self.incarnation) return;
@@ -118,7 +118,7 @@ std::string Members::Impl::duplicate_problem() const {
                      "directory so that it becomes a new node");
 }
 
-/// Believes a higher incarnation of this node only if at least half of the peers that are not down report one.
+/// Returns the highest later incarnation that peers report for this node, or 0 unless half of those that are up do so.
 std::uint32_t Members::Impl::newer_incarnation() const {
     if (later_incarnations.empty()) return 0;
     const auto there = std::count_if(roster.peers.begin(), roster.peers.end(),

@@ -14,8 +14,8 @@
 
 namespace ashlar::member {
 
-/// These limits keep a gossip message below 64 KiB. A digest has at most marks_max items of up to 23 bytes. A response
-/// has at most entries_bytes_max of entries, and at most wanted_max requests of the same size as those items.
+/// These limits keep a gossip message below 64 KiB. They bound the number and the bytes of the entries in a response,
+/// the entries that it requests, and the items in a digest. A request or an item takes up to 23 bytes.
 inline constexpr std::size_t entries_max = 128;
 inline constexpr std::size_t entries_bytes_max = 48 * 1024;
 inline constexpr std::size_t wanted_max = 512;

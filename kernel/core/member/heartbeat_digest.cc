@@ -73,7 +73,7 @@ MergedHeartbeats merge_heartbeats(Roster& roster, const std::vector<wire::Heartb
         peer->news = mark.heartbeat - mark.news_age;
         peer->held = std::min(peer->held, peer->news);
         peer->advanced = peer->heard = peer->checked = now;
-        // One higher heartbeat may be the last of a node that has since died, so only a second shows that it is alive.
+        // The peer counts as alive only when its heartbeat rises twice, since one rise may be old news of a dead node.
         if (peer->is_marked) peer->proven = true;
         peer->is_marked = true;
         out.advanced.push_back(peer);
@@ -98,8 +98,8 @@ HeartbeatAnswer answer_heartbeat_digest(const Roster& roster, const std::vector<
                 higher.push_back(heartbeat_mark(*peer));
             differences.compare(*peer++, mark);
         } else if (mark.node == self.node) {
-            // This node's entry is sent whenever the sender's heartbeat for it is behind, so that its direct gossip
-            // partners have its current statistics and epoch.
+            // Send this node's own entry whenever the sender's copy is behind, even by one heartbeat, so that direct
+            // gossip partners always have the current statistics and epoch.
             lacks_self = newer(self, mark) || held_by_sender(mark) < version_of(self);
         } else if (!roster.is_gone({mark.node, mark.incarnation, mark.heartbeat})) {
             differences.unknown_here.push_back(wire::RosterMark{mark.node, 0, 0});

@@ -78,7 +78,7 @@ std::uint64_t Members::heartbeat(NodeId node) const {
 Duration Members::entry_age(NodeId node, Instant now) const {
     const Peer* known = impl_->roster.find(node);
     if (known == nullptr) return Duration{0};
-    // The entry may have been old when it arrived, so count the heartbeats since. Each takes at most 1.1 intervals.
+    // Estimate the age from the number of heartbeats since the entry was written, at 1.1 gossip intervals each.
     const auto rounds = static_cast<std::int64_t>(known->heartbeat - known->entry().heartbeat);
     const Duration before_heartbeat{rounds * impl_->rules.gossip_interval.us * 11 / 10};
     return std::max(now - known->record->taken, (now - known->advanced) + before_heartbeat);

@@ -18,7 +18,7 @@ constexpr std::int64_t lenient_rounds = fresh_rounds;
 constexpr Duration tick_longest = milliseconds(250);
 /// A node that is down and not in the ring is forgotten after this many rounds of silence.
 constexpr std::int64_t absent_rounds = 30;
-/// In a large cluster, Members::report() repeats its message in this many rounds, because gossip would be slow.
+/// In a large cluster, Members::report() resends the entry for this many rounds, since gossip would be slow to do so.
 constexpr std::uint64_t report_repeats = 2;
 /// A node republishes its entry at least this often, because peers ignore heartbeats that are far ahead of the entry.
 constexpr std::uint64_t refresh_rounds_most = 128;
@@ -132,12 +132,12 @@ void Members::Impl::round(const port::Turn& turn) {
     const bool refreshes = (schedule.rounds + roster.self.node.value) % refresh_rounds == 0;
     if (refreshes) news.refresh();
     beat(turn);
-    // Contacting half of the peers later in the round passes on what the first half replied, so gossip spreads faster.
+    // A large cluster contacts half of the peers in mid-round, to pass on what the first half has replied.
     const std::size_t later = is_large() ? rules.gossip_peers / 2 : 0;
     schedule.half_round = later != 0 ? now + Duration{rules.gossip_interval.us / 2} : port::never;
     std::vector<NodeId> nodes = partners(rules.gossip_peers - later);
     add_doubters(roster, nodes, random);
-    // Every node keeps contacting a seed that is given as a host name, so a large cluster contacts seeds less often.
+    // A large cluster contacts seeds only at each refresh, or a seed given by host name would be flooded by all nodes.
     gossip(turn, nodes,
            !is_large() || refreshes ? unmet_seeds.choose(roster, rules.seeds, random) : std::vector<View>{});
     if (is_large()) recheck_clocks(turn);

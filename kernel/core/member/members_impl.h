@@ -24,7 +24,7 @@ struct Counters {
     Meter::Counter& stalls;
     Meter::Counter& duplicates;   ///< Signs of a second process with this node's ID.
     Meter::Counter& rejected;     ///< Nodes rejected because the membership list was full.
-    Meter::Counter& unconfirmed;  ///< Relayed entries that their own node had to confirm.
+    Meter::Counter& unconfirmed;  ///< Relayed entries that needed confirmation by the node they describe.
     Meter::Counter& marked_down;  ///< how often a node was marked down
     Meter::Counter& known;
     Meter::Counter& suspect;
@@ -47,7 +47,7 @@ struct Schedule {
     NodeId report_to;
     std::uint64_t report_until = 0;  ///< The last round that resends this node's entry to `report_to`.
     std::uint64_t overtaken = 0;     ///< How often, after the warm-up, this node adopted a heartbeat from its peers.
-    std::uint64_t refuted = 0;       ///< One more than the round in which it last did so.
+    std::uint64_t refuted = 0;       ///< One more than the number of the last round with such an adoption.
 };
 
 /// Another process with this node's identity.
@@ -94,7 +94,7 @@ struct Members::Impl {
     void judge(Instant now);
     void judge_one(Peer& peer, Instant now);
     void update_state(Peer& peer, Instant now);
-    /// Returns the time since which an incompatible node must have gossiped to count as running.
+    /// Returns a cutoff time. An incompatible node that has not gossiped since then is assumed to have stopped.
     Instant refused_since() const;
     void accuse(Instant now);
     /// Logs when the peer's clock begins or ceases to differ from this node's by more than the allowed skew.
@@ -153,7 +153,7 @@ struct Members::Impl {
     bool has_older_peer = false;  ///< Some peer that is not down is too old to read heartbeats from a digest.
     Schedule schedule;
     DuplicateNode duplicate;
-    /// The higher incarnation of this node that each peer remembers. It is filled only without Rules::is_confirmed.
+    /// For each peer, a later incarnation of this node that it reports. Stays empty if Rules::is_confirmed is set.
     std::map<NodeId, std::uint32_t> later_incarnations;
     base::Repeats said;
     std::uint64_t changes = 0;

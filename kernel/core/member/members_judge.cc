@@ -13,12 +13,12 @@ namespace {
 /// An incompatible node counts as stopped if it has not contacted this node for this many gossip rounds. While it runs,
 /// it gossips with its seeds and with the members that it remembers, though not in every round.
 constexpr std::int64_t refused_rounds = 15;
-/// To save time in a large cluster, the state of a live peer is recomputed only once in `sweep_ticks` ticks, provided
-/// that its heartbeat has risen within this many rounds and there is no other evidence about it.
+/// A peer is calm if its heartbeat has risen within `calm_rounds` gossip rounds and nothing else was heard about it. To
+/// save CPU time, a large cluster recomputes the state of a calm peer only once in `sweep_ticks` ticks.
 constexpr std::int64_t calm_rounds = 2;
 constexpr std::uint64_t sweep_ticks = 32;
-/// In a large cluster, only a few neighbours normally report a peer as failed. They may have forgotten the peer, so any
-/// node reports it once its detector has found the peer down for this many rounds without confirmation.
+/// In a large cluster, only a failed peer's neighbours in ID order normally report it. In case they do not, any node
+/// reports the peer once its own detector has found it down for this many gossip rounds and no other node agrees.
 constexpr std::int64_t unconfirmed_rounds = 10;
 /// At least this many nodes report a failed peer, because the swim detector waits longer without three confirmations.
 constexpr std::uint32_t accusers_least = 4;
@@ -103,7 +103,7 @@ void Members::Impl::compare_clock(Peer& peer) {
                      {{"peer", known.entry.name}, {"peer_id", kit::hex16(known.entry.node.value)}});
 }
 
-/// Lists in this node's entry the peers that its own detector suspects. Repeating others' reports would double them.
+/// Reports, in this node's gossip entry, the peers that its own detector suspects. Others' reports are not repeated.
 ///
 /// Whenever that list changes, all nodes fetch the entry again. So in a large cluster a suspect is listed only by the
 /// nearest live nodes that precede it in the order of IDs, eight by default, however many nodes have failed.

@@ -34,8 +34,8 @@ bool Members::Impl::is_probed_by_others(const Peer& peer) const {
     return peer.state == PeerState::down && is_large() && !std::ranges::binary_search(roster.self.accuses, peer.node);
 }
 
-/// Sends the probes that the failure detector requests. A large cluster limits them, but only for peers that are
-/// already suspected, because the detector counts a probe that was never sent as failed.
+/// Sends the probes that the failure detector requests. In a large cluster, probes of peers that are already suspected
+/// are limited per round. Other probes are always sent, because the detector counts an unsent probe as failed.
 void Members::Impl::probe_for_detector(const port::Turn& turn) {
     const auto send = [&](const Probe& wanted) {
         const Duration wait = wanted.wait.us > 0 ? wanted.wait : rules.probe_timeout;
@@ -99,8 +99,8 @@ void Members::Impl::probe(const port::Turn& turn, NodeId to, NodeId target, Dura
 void Members::Impl::relay(const port::Turn& turn, NodeId asker, const wire::Probe& asked) {
     const Instant now = turn.now.steady;
     const Duration wait = std::min(asked.wait.us > 0 ? asked.wait : rules.probe_timeout, relay_longest);
-    // Wait for only half of the time, so that the reply reaches the requesting node before its own timeout. If that
-    // node hears nothing from the nodes that probe for it, it concludes that it may be unhealthy itself.
+    // Give the target only half of the timeout, so that even a "no response" report reaches the requesting node in
+    // time. A requesting node that gets no report at all concludes that it may be unhealthy itself.
     send_probe(turn, Asked{asked.target, asked.target, now, now + Duration{wait.us / 2}, asker, asked.ref}, wait);
 }
 

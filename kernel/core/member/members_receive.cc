@@ -159,8 +159,8 @@ void Members::Impl::merge_entry(const port::Turn& turn, const wire::Sender& from
     apply_accusations(kit::existing(roster.find(entry.node), in_roster), before, now);
 }
 
-/// Handles a node that reports a lower heartbeat than this node has stored for it. If the node has a new address, the
-/// stored entry is sent there so that it can continue from that heartbeat. No other gossip would reach that address.
+/// Handles a node that has restarted at a new address with a lower heartbeat than this node has stored. Gossip still
+/// goes to the old address, so the stored entry is sent to the new one. The node then continues from that heartbeat.
 void Members::Impl::send_known_entry(const port::Turn& turn, const wire::RosterEntry& said) {
     const wire::RosterEntry& known = kit::existing(roster.find(said.node), in_roster).entry();
     if (said.background_at != known.background_at)
@@ -200,8 +200,8 @@ void Members::Impl::note_merged_entry(Roster::UpdateResult merged, const wire::S
     judge_one(known, now);
 }
 
-/// Passes a peer's reports of failed nodes to the failure detector, again with each new heartbeat of that peer, unless
-/// this node lacks its newest entry. Reports that were in `before` and are no longer in the entry are withdrawn.
+/// Tells the failure detector which nodes `accuser` reports as failed, if the accuser is alive and its entry is
+/// current. Nodes that were in its previous list, `before`, and are no longer listed are reported as alive.
 void Members::Impl::apply_accusations(const Peer& accuser, const std::vector<NodeId>& before, Instant now) {
     const std::vector<NodeId>& accuses = accuser.entry().accuses;
     const NodeId witness = accuser.node;

@@ -11,8 +11,8 @@ namespace ashlar::member {
 
 class OwnNews {
 public:
-    /// Checks the entry for changes that must be published. Call it before sending the entry, so that a change which a
-    /// peer has seen is published even if it is undone at once.
+    /// Checks this node's entry for changes that must be published. Call it before every send of the entry. Otherwise a
+    /// peer could receive a short-lived change and never learn that it was undone.
     void observe(const wire::RosterEntry& self);
     /// Publishes a new version of the entry with the next heartbeat, even if nothing has changed.
     void refresh() { is_pending_ = true; }

@@ -34,7 +34,7 @@ struct PeerRecord {
 /// The message for a violation of the invariant below.
 inline constexpr const char* versions_are_ordered = "the versions of a roster entry satisfy held <= news <= heartbeat";
 
-/// An entry's version is the heartbeat at which it last changed, so held <= news <= heartbeat always holds.
+/// The frequently used state of a peer. The *version* of its gossip entry is the heartbeat of the entry's last change.
 struct Peer {
     NodeId node;
     std::uint64_t heartbeat = 0;  ///< The highest heartbeat received, in an entry or in a digest.

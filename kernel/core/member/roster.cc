@@ -138,7 +138,7 @@ Roster::UpdateResult Roster::merge(const wire::RosterEntry& entry, Source by, In
         result.what = weigh(record, entry, by, now);
         if (result.what == UpdateKind::old && entry.incarnation == known->incarnation) {
             if (by == Source::own && !record.spoken) record.speaks(entry.heartbeat, now);
-            // The stored entry has at least the same heartbeat, so it is at least the version that was received.
+            // The stored entry is not older than the received one, so record that this node holds that version.
             known->held = std::min(std::max(known->held, version_of(entry)), known->news);
         }
         if (result.what == UpdateKind::old || result.what == UpdateKind::unconfirmed) return result;
@@ -155,9 +155,9 @@ Roster::UpdateResult Roster::merge(const wire::RosterEntry& entry, Source by, In
     return result;
 }
 
-/// Drops the least useful node. Nodes that are down go first, then those known only from relayed entries, and among
-/// equals the one that has been silent longest. A live node that has sent its own entry is never dropped, and any other
-/// live node is dropped only for a node that sends its own entry.
+/// Makes room for a new node, if necessary by dropping another. Nodes that are down are dropped first, then those known
+/// only from relayed entries, and among equals the one that has been silent longest. A live node is dropped only if it
+/// has never contacted this node directly and the new node has.
 bool Roster::make_room(Source by, NodeId& gone) {
     const bool full = peers.size() + 1 >= wire::members_max;
     if (by == Source::own && !full) return true;

@@ -23,7 +23,7 @@
 
 namespace ashlar::member {
 
-/// The message with which a node stops if a peer that it has just found or added is missing from the list.
+/// The invariant message for the lookup of a peer that must be in the membership list.
 inline constexpr const char* in_roster = "the node is in the roster";
 
 /// A gossip entry reports at most this many nodes as failed. A node that suspects more rotates through them.
@@ -35,7 +35,7 @@ inline constexpr std::size_t spoken_of_max = wire::members_max / 2;
 /// per gossip round, and by a little more when its node stops or adopts the value that its peers remember.
 inline constexpr std::uint64_t heartbeat_slack = 1000;
 inline constexpr std::uint64_t heartbeats_per_round = 4;
-/// A reported incarnation that is further ahead than this, which equals 256 crashes, is considered false.
+/// A reported incarnation that is more than this far ahead is ignored as false. It would take 256 crashes to get there.
 inline constexpr std::uint32_t life_leap_max = std::uint32_t{1} << 24;
 
 /// Which node sent an entry: the one it describes, or another that relays it.
@@ -97,7 +97,7 @@ private:
 
     Duration round_;
     std::uint64_t address_changes_ = 0;
-    std::map<NodeId, wire::RosterMark> gone_;  ///< at most wire::members_max
+    std::map<NodeId, wire::RosterMark> gone_;  ///< The last heartbeats of up to wire::members_max removed nodes.
 };
 
 }  // namespace ashlar::member

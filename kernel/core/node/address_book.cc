@@ -17,7 +17,7 @@ std::vector<std::string> AddressBook::seeds(std::vector<std::string> configured,
 bool AddressBook::hear(const port::Turn& turn, const wire::Sender& from, const wire::Message& message) const {
     const wire::RosterEntry* asker = asks_for_its_past(from, message);
     if (asker == nullptr || from.node == changes_.state().node) return false;
-    // The heartbeat is included because, if it keeps rising, another process is running with the asker's identity.
+    // Include the latest heartbeat. If it keeps rising, the asker knows that another process runs with its identity.
     std::optional<wire::RosterEntry> known;
     if (const wire::RosterEntry* entry = members_.entry(from.node)) {
         known = *entry;
@@ -29,7 +29,7 @@ bool AddressBook::hear(const port::Turn& turn, const wire::Sender& from, const w
     return true;
 }
 
-/// Returns the records to store now. A member that has not been heard from keeps its earlier record.
+/// Returns the current record of each other member. If gossip has no entry for a member, its stored record is kept.
 std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
     std::vector<ledger::Address> out;
     const std::vector<ledger::Address>& held = changes_.state().addresses;
@@ -50,7 +50,7 @@ std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
         }
         if (old != held.end()) out.push_back(*old);
         all_read_lives = all_read_lives && old != held.end() && old->life != 0;
-        // A newly joined member has no record yet, but the node that added it has checked its protocol version.
+        // A member that gossip does not know yet is no obstacle: its protocol version was checked when it was added.
         all_read_protocols = all_read_protocols && has_protocols;
     }
     for (ledger::Address& address : out) {

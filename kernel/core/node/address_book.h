@@ -1,4 +1,4 @@
-// Records each member's last known address, name, incarnation, counter lease and protocol in the node metadata file.
+// Stores each member's address, name, incarnation, protocol and lease (reserved write counters) in the node metadata.
 //
 // After a restart, the node contacts these addresses like seeds, so members find each other even if every seed is gone.
 // The records also tell a starting member whether its disk is an outdated copy (remembered_identity.h). The file is
@@ -32,10 +32,10 @@ public:
     static std::vector<std::string> seeds(std::vector<std::string> configured, const ledger::State& state);
     /// Answers a starting node that asks for this node's record of it. Returns false for any other message.
     bool hear(const port::Turn& turn, const wire::Sender& from, const wire::Message& message) const;
-    /// Stores the members' changed details. If a member's incarnation or lease differs from its record, the member is
-    /// sent the record, so that it can detect an outdated disk (older_copy.h). Call this at the end of a turn.
+    /// Stores the members' changed details, and is called at the end of a turn. A member whose gossip contradicts its
+    /// stored record is sent that record, so that it can detect that its disk is an outdated copy (older_copy.h).
     void pump(const port::Turn& turn, const Ring& ring);
-    /// Returns the last start that some members have not confirmed yet, which is saved in the watermark (last_run.h).
+    /// Returns the record of this node's last start if some members have not been heard from since (last_run.h).
     const UnconfirmedStart& unconfirmed_start() const { return start_; }
 
 private:

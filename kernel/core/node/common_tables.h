@@ -13,7 +13,7 @@ namespace ashlar::node {
 member::Resolvers resolvers_of(const std::vector<port::Table>& tables);
 
 /// Fails with unsupported, naming the nodes, if a member of `next` lacks a table's resolver or has it in another
-/// format. Only new resolvers and new members are checked, and force-removed or unheard members are skipped.
+/// format. It checks only new resolvers and new members, and skips members that are force-removed or unknown to gossip.
 Result<void> check_resolvers(const ledger::Agreed& before, const ledger::Agreed& next, const member::Members& members);
 
 }  // namespace ashlar::node

@@ -68,7 +68,7 @@ struct Node::Components {
 
     Parts parts;
     repair::HashTrees forest;
-    repair::WriteTrackingEngine engine;  ///< All components use this instead of `parts.engine`.
+    repair::WriteTrackingEngine engine;  ///< Wraps `parts.engine` to keep the Merkle trees up to date.
     port::Works works;
     ledger::Changes changes;
     access::Guard guard;
@@ -118,14 +118,14 @@ struct Node::Components {
     const std::vector<Module*>& pumped(Pumped when) const { return by_pump[static_cast<std::size_t>(when)]; }
 
     ClockWatch clock_watch{parts.limits.clock_skew, *parts.log};
-    std::vector<ledger::Gap> newly_missing;  ///< The ranges that the metadata being stored marks as missing.
+    std::vector<ledger::Gap> newly_missing;  ///< Ranges to fetch once the new cluster metadata is stored.
     port::Stall stall;                       ///< The latest stall of the event loop.
     bool begun = false;
     enum class Stop : std::uint8_t { no, draining, storing, done } stopping = Stop::no;
     Epoch no_hints_in;  ///< The latest epoch in which this leaving node was found to have no hints.
-    std::pair<Epoch, std::uint32_t> gaps_seen;  ///< The epoch and MissingRanges::times_marked() of the cache below.
+    std::pair<Epoch, std::uint32_t> gaps_seen;  ///< The epoch and times_marked() when the next field was computed.
     bool gaps_are_incoming = false;             ///< The cached result of lacks_only_incoming().
-    /// Set while this node waits to propose a shortening of vector clocks (cut_epochs). Holds the old `named_from`.
+    /// Set while this node waits to propose new writer IDs (cut_epochs()). Holds the epoch of the current IDs.
     std::optional<consensus::Since<Epoch>> wanted_cut;
     std::uint64_t served_before = 0;  ///< The number of replica requests served at the last BusyMeasured event.
     Instant busy_at{0};               ///< The time of the last BusyMeasured event.
@@ -133,14 +133,14 @@ struct Node::Components {
     Instant ledger_look{0};           ///< When the node next checks that its metadata file is intact.
     Instant armed = port::never;      ///< The earliest wake-up that has been requested and not yet received.
     Instant away_until{0};  ///< Requests that queued up while the process was paused are rejected until this time.
-    /// The state of the *resting* timers: those that skip turns under load instead of running in every turn.
+    /// Under load, most timers run only about once per millisecond. This is the state of those *resting* timers.
     struct Rest {
         Instant since{0};           ///< When the resting timers last ran.
         Instant due = port::never;  ///< The earliest due time that they reported in that run.
         bool is_stirred = true;     ///< Something other than a read or a write has happened since they ran.
         bool has_skipped = false;   ///< A turn has ended without running them.
     } rest;
-    /// Whether a recovery from a lost majority has removed this node. It then serves nothing, but keeps its data.
+    /// Whether this node was removed when the cluster recovered from losing its majority. It then serves no requests.
     bool is_lost() const { return changes.state().agreed.has_lost(changes.state().node); }
 
 private:

@@ -1,4 +1,4 @@
-// The joiner with which storage engines merge entries. It passes them to the conflict resolver that their tag names.
+// Merges two entries of a key for the storage engine, by calling the conflict resolver that the entries' tag names.
 //
 // The host creates it before the engine. It is immutable, so any thread may use it. It fails with corrupt if an entry
 // has an unknown tag, or if two entries of one key have different tags.

@@ -19,7 +19,7 @@ Error another(View what, View made, View wanted, View cure) {
                                              "', but the configuration specifies '", wanted, "': ", cure));
 }
 
-/// Fails unless every replicator that has placed existing data is loaded. A new configuration does not move that data.
+/// Fails unless the replicator plugins of the current ring and of all earlier rings still in use are loaded.
 Result<void> check_replicators(const ledger::State& state, const Identity& wanted) {
     std::vector<std::string> used{replicator_of(state, wanted.replicator)};
     for (const port::FormerRing& former : state.agreed.move.former)
@@ -91,8 +91,8 @@ void advance_incarnation(ledger::State& state, bool as_new_actor) {
     const bool used_up = state.starts >= starts_max;
     if (as_new_actor || used_up) ++state.incarnation;
     state.starts = as_new_actor || used_up ? 0 : state.starts + 1;
-    // `keyed_since` lets the per-key version counters continue after a clean restart. If the older metadata format
-    // cannot store it, those counters start again, which adds one entry to each vector clock.
+    // After a clean restart, `keyed_since` lets the per-key version counters continue. While the node metadata is in an
+    // older format without this field, they start again under a new ID, which adds an entry to each vector clock.
     const bool has_place = state.clean && !as_new_actor && !used_up && lives_are_noted(state);
     state.keyed_since = has_place ? keyed : 0;
 }
@@ -182,18 +182,18 @@ Result<void> prepare(ledger::Ledger& ledger, const Identity& wanted, Random& ran
 
 Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::uint64_t block,
                                const RememberedIdentity& past) {
-    if (!past.duplicate_at.empty()) return {};  // The node will be quarantined.
+    if (!past.duplicate_at.empty()) return {};  // A duplicate of a running node must change nothing.
     ledger::State state = ledger.state();
     const std::size_t members = state.agreed.members().size();
     const bool others = members > 1;
     const bool forgetful = keeps == EngineKeeps::nothing;
     // After a crash, any reserved version counter may already have been used for a write.
     if (!state.clean) state.counter_used = std::max(state.counter_used, state.counter_lease);
-    // A node's vector clock ID (its actor) implies that the node holds every version created under that ID
-    // (Change::complete_through). That is false if the node lost writes with its unsynced log, or runs on an older copy
-    // of its disk, so in those cases it takes a new ID.
+    // A node must hold every version that it has created under its current ID in vector clocks (its actor). After a
+    // crash that lost unsynced writes, or on an older copy of its disk, it may not hold them all. In those cases the
+    // node therefore takes a new ID.
     const std::uint32_t known_as = state.known_life();
-    // An outdated disk does not know its later incarnations, so skip past all that the other members have seen.
+    // If this disk is an outdated copy, continue from the latest incarnation that the other members have seen.
     state.incarnation = std::max(state.incarnation, ledger::incarnation_of(past.latest));
     const bool may_have_lost = !state.clean || keeps != EngineKeeps::all || !past.is_confirmed;
     if (!state.clean || members != 1) advance_incarnation(state, others && may_have_lost);
@@ -207,7 +207,7 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
                               "other member reachable. Find the cause, then start the node with an empty data "
                               "directory, which gives it a new node ID"));
     }
-    // The counter lease never decreases, or a member that remembers a higher one would take this disk for an old copy.
+    // Reserve more version counters, but never lower the limit, or other members would take this disk for an old copy.
     state.counter_lease = std::max(state.counter_lease, state.counter_used + block);
     state.clean = false;
     return ledger.store_now(state);

@@ -84,11 +84,11 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
     return {};
 }
 
-/// Whether a member has seen a later incarnation or lease than this disk holds, which shows that the disk is outdated.
+/// Whether a member has seen this node use a later incarnation, or reserve more version counters, than the disk shows.
 bool IdentityCheck::is_later(const Memory& memory) const {
     const std::uint32_t life = state_.known_life();
     const wire::RosterEntry& entry = memory.entry;
-    if (entry.heartbeat == 0) return false;  // The member has only a stored record, which is not proof.
+    if (entry.heartbeat == 0) return false;  // The answer came from the member's disk, which may be old too.
     if (entry.incarnation == life) return entry.counters > state_.counter_lease;
     return entry.incarnation > life && entry.incarnation - life <= member::life_leap_max;
 }
@@ -110,7 +110,7 @@ IdentityCheck::Finding IdentityCheck::finding() const {
     if (later * 2 >= std::max<std::size_t>(memories_.size(), 1)) return Finding::older;
     const Memory* memory = latest();
     if (memory == nullptr || later != 0 || memory->entry.incarnation > state_.known_life()) return Finding::unknown;
-    // Agreement among some starting members is not enough: all may be on old disks, while a down member knows more.
+    // If only starting members have answered, all of them may have outdated disks, so their agreement proves nothing.
     if (!is_complete() && !has_witness()) return Finding::unknown;
     const bool is_elsewhere = memory->entry.background_at != self_.background_at && !memory->entry.stopping;
     return is_elsewhere ? Finding::elsewhere : Finding::same;

@@ -26,7 +26,7 @@ public:
     /// How long to wait for the first answer, and after that for the remaining answers.
     static constexpr Duration patience_most = seconds(2);
     static constexpr Duration others_most = milliseconds(300);
-    /// The wait instead of `others_most` if only members that are starting have answered, as all may be outdated.
+    /// How long to wait for the remaining answers if all so far are from starting members, whose disks may be outdated.
     static constexpr Duration starting_most = seconds(1);
     /// How long to wait for each new heartbeat of a suspected duplicate: a process with this identity elsewhere.
     static constexpr Duration sign_most = milliseconds(2500);

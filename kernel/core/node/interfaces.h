@@ -66,7 +66,7 @@ struct Storage {
     bool is_persistent;
     Disk* disk;  ///< Where backups read checkpoints, or nullptr if there are none.
     const tables::MissingRanges& missing;
-    tables::WriteObservers& observers;  ///< A module may add itself before the first step.
+    tables::WriteObservers& observers;  ///< Notified of every write. Modules register before the first step.
     /// Returns the latest time for which all data on this node is verified to be on the other replicas too.
     std::function<std::optional<Instant>()> in_sync_at;
 };

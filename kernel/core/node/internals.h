@@ -37,7 +37,7 @@ struct ProtocolParts {
     tables::MissingRanges& missing;
     ledger::Changes& changes;
     request::SettingChanges::Propose propose;
-    /// Whether this node may now propose a metadata change. Takes the time now and when the change was first wanted.
+    /// Whether it is this node's turn to propose a metadata change. The arguments are `now` and `wanted_since`.
     std::function<bool(Instant, Instant)> has_turn;
 };
 

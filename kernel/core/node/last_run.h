@@ -9,17 +9,17 @@
 
 namespace ashlar::node {
 
-/// A start of this node after which some members have not been heard from. Those members might still reveal that the
-/// node started from an outdated disk, so this record is kept across restarts until they have all returned.
+/// Describes a start of this node that some members have not confirmed, because they have not been heard from since.
+/// They may yet reveal that the disk was outdated. A *lease* is the highest version counter that a node has reserved.
 struct UnconfirmedStart {
-    WallTime ran_until{0};          ///< LastRun::until as it was before the unconfirmed start.
+    WallTime ran_until{0};          ///< The last time that the node was known to run before that start.
     std::uint32_t life = 0;         ///< The incarnation before the unconfirmed start.
-    std::uint32_t next_life = 0;    ///< The next incarnation that was announced, or `life` if there is none.
-    std::uint64_t lease = 0;        ///< The counter lease before the unconfirmed start.
-    std::uint64_t next_lease = 0;   ///< The next lease that the node took in the incarnation `life`.
+    std::uint32_t next_life = 0;    ///< The incarnation announced after that start, or `life` if there is none.
+    std::uint64_t lease = 0;        ///< The highest reserved version counter before that start.
+    std::uint64_t next_lease = 0;   ///< The highest version counter of the next reservation within `life`.
     std::vector<NodeId> unheard{};  ///< The members not heard from since. Empty if no start is unconfirmed.
 
-    /// Whether the unconfirmed start skipped this incarnation or lease, which is then from a run that the disk lacks.
+    /// Whether this disk never used the incarnation or lease that a member reports, which shows that it is outdated.
     bool has_skipped(std::uint32_t noted_life, std::uint64_t noted_lease) const {
         if (unheard.empty()) return false;
         return noted_life == life ? lease < noted_lease && noted_lease < next_lease
@@ -29,7 +29,7 @@ struct UnconfirmedStart {
 
 struct LastRun {
     WallTime until{0};       ///< The node was still running at this time. It is 0 if there is no watermark.
-    bool is_latest = false;  ///< False if the node has run since `until` under a release without watermarks.
+    bool is_latest = false;  ///< False if a later run, under an older release, wrote no watermark.
     UnconfirmedStart start{};
 
     /// The latest time at which this node can have exchanged data with a member, or 0 if that is unknown.

@@ -63,8 +63,8 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
     const wire::Sender& sender = heard.from;
     const NodeId from = sender.node;
     const wire::Message& message = *heard.message;
-    // A node that was removed in a recovery from a lost majority may hold deleted values, or writes that the cluster
-    // never saw. Its data messages are therefore answered only with the current cluster metadata.
+    // The sender was removed when the cluster recovered from losing its majority, so its data may be stale and must not
+    // be used. Ignore the message, and send the current cluster metadata so that the sender learns of its removal.
     if (changes.state().agreed.has_lost(from) && !is_about_membership(message)) return consensus.give(turn, from);
     const auto answer = [&](const auto& m) { coordinator.hear(turn, from, m); };
     const auto ask = [&](const auto& m) { replica_server.hear(turn, from, m); };
@@ -128,7 +128,7 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    // Load statistics for `ashlar cluster plan balance`.
                    [&](const wire::LoadRequest& m) { load_survey.hear(turn, from, m); },
                    [&](const wire::LoadResponse& m) { load_survey.hear(turn, from, m); },
-                   // The survey of members that accompanies a change of permissions.
+                   // Asking the members about their users before and after a change of permissions.
                    [&](const wire::RightsRequest& m) { rights_survey.hear(turn, from, m); },
                    [&](const wire::RightsResponse& m) { rights_survey.hear(turn, from, m); },
                    [&](const wire::ModuleMessage& m) {

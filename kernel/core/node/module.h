@@ -13,7 +13,7 @@
 
 namespace ashlar::node {
 
-/// When a module's pump() is called. Under load, most timers skip the turns that concern only reads and writes.
+/// Selects at which point of an event loop iteration (a turn) a module's pump() is called.
 enum class Pumped : std::uint8_t {
     /// Before the coordinator, so that reads started by the module proceed in the same turn. See also `is_stirring_`.
     before_requests,
@@ -39,8 +39,8 @@ public:
     virtual void lost(const port::Turn&, NodeId) {}
     /// Reports new cluster metadata, after the table catalogue is updated and before any write uses the new metadata.
     virtual void decided(const port::Turn&, const ledger::Agreed& before, const ledger::Agreed& now) {}
-    /// Reports that this node's disk is an outdated copy, so that the module's files lack the data of a later run. If
-    /// that is already known at the start, Node::attach calls this.
+    /// Reports that this node's disk is an outdated copy, such as a restored snapshot, so the module's files are
+    /// outdated too. If that is already known at the start, Node::attach calls this.
     virtual void disk_is_outdated() {}
     /// Is called at the time that due() returns, and may be called earlier.
     virtual void pump(const port::Turn&) {}

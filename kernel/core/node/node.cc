@@ -73,9 +73,9 @@ void Node::Components::note_stop(const port::Turn& turn, bool is_clean) {
 Node::Node(Parts parts) : components_(std::make_unique<Components>(std::move(parts))) {}
 Node::~Node() = default;
 
-/// Returns the wall-clock time for this step. If the clock was set back a little, the result stays at the time that
-/// anti-entropy last used to permit purging tombstones. A step back of more than limits.clock_skew is probably a
-/// correction, so the node follows it. Catalogue::tombstones_from() then keeps new tombstones from being purged early.
+/// Returns the wall-clock time for this step, but no earlier than AntiEntropy::stamps_from(), because a tombstone with
+/// an earlier timestamp could be purged too soon. If the clock is behind by more than limits.clock_skew, it was
+/// probably corrected, and is used as it is. Catalogue::tombstones_from() then protects new tombstones.
 WallTime Node::Components::read_clock(const Now& now) {
     clock_watch.observe(now);
     if (catalogue.ring()->members.size() > 1) stamps.fall_back(now.wall);
@@ -98,7 +98,7 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
         components.quarantine.enter_as_outdated_copy(life);
     if (components.older_copy.is_proven() && !components.quarantine.is_active()) {
         components.quarantine.enter(components.older_copy.refusal());
-        // Records that the disk is outdated, because the members may no longer be able to tell at the next start.
+        // Mark the disk as outdated, so that the next start fails even if no member can detect the problem by then.
         components.watermarks.mark_outdated(turn);
     }
     if (components.quarantine.is_active()) return components.quarantine.step(turn, event);

@@ -78,7 +78,7 @@ struct Facts {
     std::string failure;                              ///< Which peer this node last rejected and why, or empty.
     std::vector<ledger::Address> unheard;   ///< The ring members that have not been heard from since this start.
     bool needs_new_disk = false;            ///< A damaged block holds data that no other node has.
-    bool serves_requests = true;            ///< False if the node is quarantined, or a recovery has removed it.
+    bool serves_requests = true;            ///< False in quarantine, or if a cluster recovery removed this node.
     std::map<NodeId, std::string> refused;  ///< The nodes with incompatible plugins or protocols, and how each differs.
     member::Resolvers resolvers_used;       ///< The conflict resolvers of all tables.
 };
@@ -110,7 +110,7 @@ public:
     /// Changes Limits::rebalance_bytes_per_second.
     void set_rebalance_rate(std::uint64_t bytes_per_second);
 
-    /// Gives the host the permission checks for the calls that it answers itself, and a place to report certificates.
+    /// Returns the access control, with which the host checks the calls that it answers itself.
     access::Guard& guard();
 
     // These references are valid until the next step.

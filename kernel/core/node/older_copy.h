@@ -38,10 +38,10 @@ private:
     bool hear_entry(const Ring& ring, NodeId from, const wire::GossipDelta& delta, NodeId self, WallTime now);
     bool is_lost_life(std::uint32_t life, bool is_note) const;
 
-    RememberedIdentity past_;  ///< The findings of the start, plus any lost incarnation or lease reported since.
+    RememberedIdentity past_;  ///< What the members remembered of this node at its start, or reported later.
     const std::uint32_t life_;
     const request::DotCounters& dots_;
-    const std::uint64_t first_lease_;  ///< The lease that was taken at this start.
+    const std::uint64_t first_lease_;  ///< The highest version counter that was reserved at this start.
     const Duration tombstone_grace_;
     tables::MissingRanges& missing_;
     Log& log_;

@@ -9,7 +9,7 @@
 namespace ashlar::node {
 namespace {
 
-/// Metadata that needs an older protocol than this is checked when rebalancing starts (server/planning/ring_changes.h).
+/// Only formats that need at least this protocol are checked here. server/planning/ring_changes.h checks the others.
 constexpr std::uint8_t protocol_least = 5;
 
 }  // namespace

@@ -1,12 +1,12 @@
 // What the other members remember of a node, from which it learns at its start whether its disk is an outdated copy.
 //
-// What a member has heard during its current run is proof. A *note*, which the member has only in its ledger, is not,
-// because all members may have been restored from copies. A note shows which actors are used up. It keeps the node from
-// starting only if the member's data is so much newer than the copy that tombstones may have been purged in between.
+// Gossip that a member has received since its own start is proof. A record on the member's disk (a *note*) is not,
+// since that disk may be a restored copy too. A note only shows which vector clock IDs are used up. It prevents the
+// start only if the member's data is so much newer that tombstones may have been purged in between.
 //
-// The question is a frame without an incarnation, whose roster entry says where to answer (identity_check.h). Members
-// answer with the node's entry from their roster or ledger, even while they are starting. Every release answers,
-// because all of them tell a node that uses an outdated incarnation about the latest one.
+// A starting node asks by sending its gossip entry without an incarnation (identity_check.h). Members answer with the
+// entry that they hold in memory or on disk, even while they are starting. Older releases answer too, because they take
+// the question for gossip with an outdated incarnation, and correct it.
 #pragma once
 
 #include <string>
@@ -22,17 +22,17 @@ struct RememberedIdentity {
     bool is_answered = false;   ///< At least one member has answered.
     bool is_confirmed = false;  ///< The members have confirmed that the disk is current.
     std::string duplicate_at;   ///< If not empty, another process with this node's identity runs at this address.
-    std::uint32_t life = 0;     ///< The last incarnation in the ledger, or 0 if no member was asked.
+    std::uint32_t life = 0;     ///< The last incarnation in the node metadata, or 0 if no member was asked.
     std::uint32_t latest = 0;   ///< The last incarnation that any member knows.
     std::uint32_t known = 0;    ///< The last incarnation that this disk has announced, or 0 if no member was asked.
-    /// The last time that this node's clock is known to have shown, capped at the time that the others' clocks show
-    /// now. If the clock has been set back since, timestamps continue from here.
+    /// The latest time that this node's clock showed before the restart, but no later than the other members' clocks
+    /// show now. Timestamps continue from here if the clock has been set back.
     WallTime wall{0};
     Epoch epoch{};                   ///< The latest epoch that any member has reported.
     std::uint64_t lease = 0;         ///< The counter lease on the disk before this start.
-    std::uint64_t lost_lease = 0;    ///< A lease above `lease` that a member has recorded for `known`, or 0.
-    std::uint32_t skipped_life = 0;  ///< An earlier incarnation in which a member saw a run that this disk lacks.
-    /// How much newer the data of the members that report a later run is than this disk, or 0 if unknown.
+    std::uint64_t lost_lease = 0;    ///< A counter lease above `lease` that a member remembers, or 0.
+    std::uint32_t skipped_life = 0;  ///< An incarnation that a member saw but an unconfirmed start skipped, or 0.
+    /// If this disk is outdated, how far it is behind the members that reported so. It is 0 if that is unknown.
     Duration members_lead{0};
     LastRun last_run{};
 
@@ -41,9 +41,9 @@ struct RememberedIdentity {
     bool is_older() const { return known != 0 && (latest > known || lost_lease != 0 || skipped_life != 0); }
     /// Records a member's entry for this node, which has an incarnation or a lease that the disk does not know.
     void add_evidence(const wire::RosterEntry& seen, WallTime now);
-    /// Whether the members that report a later run may have purged tombstones that this disk lacks. A node purges a
-    /// tombstone only after running for a whole grace period since all replicas had it, and renews its watermark
-    /// halfway through that period (watermark_writer.h). A lead of half the grace period is therefore the threshold.
+    /// Whether other members may have purged tombstones that this outdated disk lacks, so that it could bring deleted
+    /// data back. That is possible if they are at least half a grace period ahead, because a node that purges a
+    /// tombstone has recorded a time at least that much later in its watermark (watermark_writer.h).
     bool may_lack_purged_tombstones(Duration tombstone_grace) const {
         return members_lead.us > 0 && members_lead.us >= tombstone_grace.us / 2;
     }
@@ -62,9 +62,9 @@ inline constexpr std::uint32_t no_incarnation = 0;
 
 /// Returns the sender's roster entry if the message asks what is remembered of the sender, and otherwise nullptr.
 const wire::RosterEntry* asks_for_its_past(const wire::Sender& from, const wire::Message& message);
-/// Builds the answer to a starting node. `known` is that node's gossip entry, if there is one. Otherwise the stored
-/// record is sent with heartbeat 0, and with `last_contact` (see LastRun) in the field convergence_age, which every
-/// protocol has. If nothing is known, the asker's own entry is returned. `self` reports this node's clock.
+/// Builds the answer that tells a starting node what this node remembers of it: its gossip entry `known`, or else its
+/// stored record, or else the entry `asker`. A stored record is sent with heartbeat 0, and with `last_contact` in the
+/// field convergence_age, which every protocol has. `self` reports this node's clock.
 wire::Message remembered(const ledger::State& state, const wire::RosterEntry* known, const wire::RosterEntry& asker,
                          const wire::RosterEntry& self, WallTime last_contact);
 /// The first protocol version in which a running node understands the message that noted_lease() builds.

@@ -11,7 +11,7 @@
 namespace ashlar::node {
 namespace {
 
-/// Returns why none of the saved buckets can be used, or nothing.
+/// Returns the reason why the saved Merkle trees must be rebuilt, or an empty string if they are usable.
 View reason_to_rebuild(const repair::SavedTrees& saved, const repair::TreeHeader& own, WallTime latest_time) {
     if (saved.header.hashing != own.hashing) return "the hashing of entries has changed";
     if (saved.header.full != own.full) return "repair.keys_per_bucket was changed";
@@ -23,8 +23,8 @@ bool holds_all(const base::TokenRanges& set, const TokenRange& tokens) {
     return range != set.end() && range->first <= tokens.first;
 }
 
-/// Invalidates the saved buckets of ranges that are missing or now belong to other nodes. The engine may have removed
-/// such data before a crash without its buckets being marked dirty, but the node metadata is always stored first.
+/// Invalidates the saved Merkle leaves of ranges that the node metadata shows as missing or as moved to other nodes.
+/// Before a crash, the engine may have removed their data without invalidating the leaves.
 void invalidate_removed(repair::SavedBuckets& saved, const tables::OwnedTokens& owned,
                         const tables::MissingRanges& missing) {
     std::vector<std::pair<TableId, TokenRange>> removed;

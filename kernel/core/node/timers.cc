@@ -7,8 +7,8 @@
 namespace ashlar::node {
 namespace {
 
-/// Under load there are tens of thousands of turns per second, and most concern only requests. Timers without
-/// `each_turn` therefore skip turns for `timers_rest`. If no further turn comes, they run after `timers_rest_most`.
+/// Under load the event loop makes tens of thousands of iterations per second, so most timers are checked at most once
+/// per `timers_rest`. If the loop then falls idle, a skipped check is made up for within `timers_rest_most`.
 constexpr Duration timers_rest = milliseconds(1);
 constexpr Duration timers_rest_most = milliseconds(20);
 
@@ -192,8 +192,8 @@ std::vector<wire::KeptHints> Node::Components::kept_hints() const {
     return out;
 }
 
-/// Whether all missing ranges are being moved to this node, and do not serve reads yet. The result is cached until the
-/// ring changes or another range is marked as missing, because filling a range cannot make it false.
+/// Whether every range that this node lacks is one that it is still receiving in a rebalancing, so that no read is
+/// affected. The result is cached until the ring changes or another range is marked as missing.
 bool Node::Components::lacks_only_incoming() {
     const std::pair now{catalogue.ring()->epoch, missing.times_marked()};
     if (now != gaps_seen) gaps_are_incoming = !catalogue.is_read_here(missing.gaps());
@@ -201,9 +201,9 @@ bool Node::Components::lacks_only_incoming() {
     return gaps_are_incoming;
 }
 
-/// Whether this node is leaving the ring and may still hold or create hints. A leaving member is removed once it
-/// reports no hints, so it must report some until its last writes have finished and its stored hints are delivered. It
-/// starts no writes once it owns no partitions, so a negative result holds for the rest of the epoch.
+/// Whether this node is leaving the ring and may still hold or create hints. A leaving member is removed as soon as it
+/// reports no hints, so writes in flight must count as hints too. A result of false is cached for the epoch, because a
+/// leaving node starts no new writes.
 bool Node::Components::may_leave_hints() {
     const ledger::Agreed& agreed = changes.state().agreed;
     const bool leaves = agreed.move.any() && agreed.ring.member(members.self().node) == nullptr;

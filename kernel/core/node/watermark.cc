@@ -79,8 +79,8 @@ bool is_ahead_of(const Watermark& watermark, const ledger::State& state) {
            watermark.counter > (state.clean ? state.counter_used : state.counter_lease);
 }
 
-/// Infers an unconfirmed start that wrote no watermark, as under releases before 0.12.0. Such a start after a crash
-/// raises the counter lease by a whole block, so the runs on this disk cannot have announced any lease in between.
+/// Reconstructs the record of a start that wrote no watermark, as under releases before 0.12.0. After a crash, such a
+/// start reserved `block` further version counters at once, so this disk never announced a reservation in between.
 UnconfirmedStart unrecorded_start(const Watermark& last, const ledger::State& state, std::uint64_t block) {
     const std::uint32_t known = state.known_life();
     if (last.is_final || last.lease == 0 || last.life == state.life() || known > last.life) return {};
@@ -97,7 +97,7 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
     if (!outer) return outer.error();
     auto inner = read_watermark(engine_files_);
     if (!inner) return inner.error();
-    // A node that has stored nothing may take a new identity and keep its files.
+    // Reject the engine of another node. An empty engine is allowed, since an unused node may take a new identity.
     if (*inner && (*inner)->node != state.node && engine.applied() != 0)
         return fail(Code::conflict,
                     kit::text("the directory engine/ in node.data_directory belongs to node ",
@@ -120,7 +120,7 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
                       "directory instead; it will replace its old identity and be rebuilt from the other "
                       "replicas. If this copy's data is needed, remove the file `",
                       outdated_name, "` from node.data_directory to accept that risk"));
-    // The outer copy is always written first. If only the inner one exists, an operator has accepted an old engine.
+    // If only the copy in engine/ exists, an operator has removed the other one to accept an outdated engine.
     if (!*outer) return *inner ? EngineKeeps::nothing : EngineKeeps::unproven;
     const Watermark& last = **outer;
     if (engine.applied() < last.synced)
@@ -161,7 +161,7 @@ Result<void> WatermarkFiles::write_both(const Watermark& watermark) const {
     return written ? write_watermark(engine_files_, watermark) : written;
 }
 
-/// The outer watermark is edited instead of removed, because it also records how old the data is.
+/// The watermark beside the node metadata is kept, without its engine name, since it also records the data's age.
 Result<void> WatermarkFiles::detach_engine() const {
     if (auto removed = engine_files_.remove(watermark_name); !removed && removed.error().code != Code::not_found)
         return removed;

@@ -23,7 +23,7 @@ namespace ashlar::node {
 
 struct Watermark {
     NodeId node;
-    std::string engine;  ///< Sequence numbers of different engines cannot be compared.
+    std::string engine;  ///< The storage engine's name. Sequence numbers apply only to that engine.
     Sequence synced = 0;
     std::uint32_t life = 0;
     std::uint64_t counter = 0;  ///< The last version counter that was issued.

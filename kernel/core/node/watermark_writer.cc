@@ -14,10 +14,10 @@ Watermark WatermarkWriter::current(bool is_final, WallTime now) const {
 void WatermarkWriter::pump(const port::Turn& turn, Duration tombstone_grace) {
     if (files_ == nullptr || turn.now.steady < not_before_) return;
     const bool has_writes = engine_.synced() != written_;
-    // A new counter lease waits for one interval, so that it can usually be recorded together with the next writes.
+    // Delay recording a new reservation of version counters by one interval, so that it can share a later update.
     if (changes_.state().counter_lease == written_lease_) lease_at_ = turn.now.steady + interval;
     const bool has_new_lease = lease_at_ <= turn.now.steady;
-    // Tombstones may also be purged after a member returns, even without a write, so that schedules a renewal too.
+    // The return of a member can allow tombstones to be purged, so it schedules a watermark update as a write does.
     const bool has_news = std::exchange(unheard_, start_.unheard.size()) != start_.unheard.size();
     if (has_writes || has_news || idle_renewal_at_.us < 0)
         idle_renewal_at_ = turn.now.steady + std::max(Duration{tombstone_grace.us / 2}, idle_interval_min);
@@ -25,7 +25,7 @@ void WatermarkWriter::pump(const port::Turn& turn, Duration tombstone_grace) {
     if (!has_writes && !has_new_lease && !renews) return;
     not_before_ = port::never;
     const Watermark watermark = current(false, turn.now.wall);
-    // Only the outer copy is written, so that a hung disk under engine/ cannot hold up the node metadata.
+    // Do not write the copy in engine/, because a hung disk there would block the queue that writes the node metadata.
     works_.start(turn, port::WorkQueue::ledger,
                  base::work_of([files = files_, watermark] { return files->write(watermark); }),
                  [this, renews, synced = watermark.synced, lease = watermark.lease](const port::Turn& later,

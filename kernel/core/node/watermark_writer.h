@@ -14,8 +14,8 @@ namespace ashlar::node {
 
 class WatermarkWriter {
 public:
-    /// The shortest time between two watermarks. After a crash, an engine that was rolled back by less goes unnoticed,
-    /// but the node then writes under a new vector clock ID, and anti-entropy restores the missing writes.
+    /// The shortest time between two watermarks. An engine that loses only the writes of this last interval in a crash
+    /// is not detected. That is safe: the node then takes a new vector clock ID, and anti-entropy restores the writes.
     static constexpr Duration interval = seconds(5);
     /// The shortest delay before an idle node renews its watermark, however short the tombstone grace period is.
     static constexpr Duration idle_interval_min = seconds(60);
@@ -46,8 +46,8 @@ private:
     std::uint64_t written_lease_ = changes_.state().counter_lease;
     std::size_t unheard_ = start_.unheard.size();
     Instant not_before_{0};
-    Instant lease_at_ = port::never;  ///< From this time on, a new lease is recorded even without a write.
-    Instant idle_renewal_at_{-1};     ///< Negative before the first turn, and `never` once the idle renewal is done.
+    Instant lease_at_ = port::never;  ///< When to record newly reserved version counters, even without a write.
+    Instant idle_renewal_at_{-1};     ///< When an idle node rewrites its watermark. Negative before the first turn.
 };
 
 }  // namespace ashlar::node

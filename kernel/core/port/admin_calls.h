@@ -30,7 +30,7 @@ struct AlterTable {
 struct RenameTable {
     std::string name;
     std::string new_name;
-    std::string move_existing_to{};  ///< If not empty, the table that is called `new_name` gets this name.
+    std::string move_existing_to{};  ///< If not empty, an existing table called `new_name` is renamed to this.
     bool force = false;              ///< The two tables may differ in their permissions and deletion protection.
     Need need() const;
 };

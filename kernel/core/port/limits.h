@@ -35,17 +35,17 @@ struct Limits {
     Duration write_interval = milliseconds(10);  ///< The longest that an unsynced write stays in process memory.
     Duration tombstone_grace = seconds(600);     ///< The minimum age for purging tombstones and request IDs.
     Duration convergence_target = seconds(60);   ///< The target for the time since replicas were last verified in sync.
-    std::uint32_t survey_from = 16;  ///< In clusters of this size, nodes share their purge checks. Not a setting.
-    DayWindow repair_window;         ///< The time of day at which routine anti-entropy may start.
-    Duration verify_interval = seconds(3600);  ///< The minimum time for one pass that rereads all data.
+    std::uint32_t survey_from = 16;              ///< From this many nodes on, purges use clear_survey.h. Not a setting.
+    DayWindow repair_window;                     ///< The time of day at which routine anti-entropy may start.
+    Duration verify_interval = seconds(3600);    ///< The minimum time for one pass that rereads all data.
     std::uint64_t verify_bytes_per_second = 1 << 20;
     std::uint64_t rebalance_bytes_per_second = 32 << 20;  ///< The rate that rebalancing keeps despite client load.
-    /// During a partition's handover, its first replica compares it. Another replica that has no result after this time
-    /// compares the partition itself, because the message with the result may have been lost. No setting changes it.
+    /// When a partition moves, its first replica verifies that the old and new replicas are in sync. If another replica
+    /// has heard no result after this time, it verifies the partition itself. This is not a setting.
     Duration joint_patience = seconds(3);
     Duration tree_save_interval = seconds(2);  ///< How often the changed Merkle tree buckets are saved.
-    std::uint32_t tree_lookups = 16;       ///< How many threads may look up written keys for the trees; not a setting.
-    std::uint32_t keys_per_bucket = 1000;  ///< The approximate number of keys in a Merkle tree leaf.
+    std::uint32_t tree_lookups = 16;           ///< The most threads that update the Merkle trees. Not a setting.
+    std::uint32_t keys_per_bucket = 1000;      ///< The approximate number of keys in a Merkle tree leaf.
     std::uint32_t tracked_keys_most = 32'768;  ///< Writes that may queue for the Merkle trees. Not a setting.
     std::uint32_t keys_fetched_whole = 64;     ///< A token with more keys is repaired key by key instead of as a whole.
     std::uint32_t group_keys_warn = 100'000;   ///< The status warns of a key group with this many keys.

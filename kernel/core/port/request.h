@@ -75,7 +75,7 @@ enum class ScanPurpose : std::uint8_t { unstated, exports, removes };
 /// The arguments that only `wait_for_write` and `changes` have. WaitRequest and ChangesRequest in ashlar.thrift
 /// describe them. The key of a wait is in Request::item, and the size of a page in Request::limit.
 struct Following {
-    std::optional<View> position;  ///< For a wait, the mark that the previous wait returned.
+    std::optional<View> position;  ///< Where to resume: the position that the previous call returned.
     Duration wait{0};
     std::int32_t share = 1;
     std::int32_t shares = 1;
@@ -85,7 +85,7 @@ struct Following {
 
 /// The results that only `wait_for_write` and `changes` have. The changes of a page are in Reply::items.
 struct Followed {
-    View position;  ///< For a wait, the mark to pass to the next wait.
+    View position;  ///< The position at which the client's next call resumes.
     bool has_changed = false;
     bool snapshot_begins = false;
     bool snapshot_ends = false;
@@ -207,10 +207,10 @@ struct Reply {
     std::span<const ReplyItem> items;      ///< The results of a batch or a scan.
     View page;                             ///< The token of a scan's next page, if `has_page` is set.
     bool has_page = false;
-    wire::IncrementResult increment = {};  ///< The result of an increment, also when `settle` finds one.
+    wire::IncrementResult increment = {};  ///< The result of an increment, or of one that `settle` looked up.
     Duration expires_in{0};                ///< With `increment`, the time that the key has left, or 0 for no limit.
     const Followed* followed = nullptr;    ///< Set only for wait_for_write and changes.
-    const MirrorState* mirror = nullptr;   ///< Set for a follower's multi_get.
+    const MirrorState* mirror = nullptr;   ///< Set for a multi_get with Mirroring::is_follower.
 };
 
 /// A table's definition, which is part of the cluster metadata.

@@ -37,7 +37,7 @@ struct RingSpan {
     static constexpr std::uint32_t wanted = ~std::uint32_t{0};
 
     Token first = 0;
-    std::uint32_t layout = 0;  ///< The current ring: an index into RingMove::former, or its size for the wanted ring.
+    std::uint32_t layout = 0;  ///< The ring now in force: an index into RingMove::former, or one past its end.
     MoveStage stage = MoveStage::settled;
     Epoch term;  ///< The epoch in which the replicas or the stage of these partitions last changed.
     /// The ring to which the partitions are moving. It is `wanted`, or an index into RingMove::former if a later plan
@@ -54,7 +54,7 @@ struct RingMove {
     std::vector<FormerRing> former;  ///< Oldest first. If it is empty, nothing moves and all fields are empty.
     std::vector<RingSpan> spans;     ///< Sorted. The first span begins at token 0.
     std::vector<NodeId> dead;        ///< The force-removed nodes, sorted. No step waits for them.
-    std::vector<Member> leaving;     ///< Members of discarded rings, sorted. They may still have hints to deliver.
+    std::vector<Member> leaving;     ///< Former members that may still have hints to deliver, sorted.
     bool paused = false;             ///< No partition begins to move, and no data is sent ahead of a move.
     std::uint64_t plan = 0;          ///< The ID of the plan that was committed last.
 

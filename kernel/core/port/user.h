@@ -38,7 +38,7 @@ struct Need {
     std::string table{};  ///< The table, if the permission is to read or write.
     /// The call is served even if it was queued while the process was paused, because running it late is harmless.
     bool may_be_late = false;
-    /// The history and the audit log show `what` in front of the changes that the call has made.
+    /// Whether the change history and the audit log prefix the call's changes with the description in `what`.
     bool explains_changes = false;
 };
 

@@ -8,7 +8,7 @@ namespace ashlar::repair {
 namespace {
 
 constexpr Duration absence_pause = seconds(1);
-/// Each repair uses up one of the node's 65,535 writer IDs, so damaged blocks are collected this long and batched.
+/// Damaged blocks are collected for this long and repaired together, since each repair uses one of 65,535 writer IDs.
 constexpr Duration heal_pause = seconds(10);
 
 }  // namespace

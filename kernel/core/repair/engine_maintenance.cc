@@ -43,8 +43,8 @@ void EngineMaintenance::pump(const port::Turn& turn) {
     if (!working_ && ask_at_ <= turn.now.steady) ask(turn);
 }
 
-/// Returns the earliest current time that any clock reading of the last grace period implies, or nothing until the node
-/// has run for that long. A purge cannot be undone, so it must not rely on a clock that is briefly ahead.
+/// Returns a cautious current time for purging tombstones, which ignores any forward jump of the clock within the last
+/// grace period, because a purge cannot be undone. Returns nothing until the node has run for that long.
 std::optional<WallTime> EngineMaintenance::confirmed_time(const Now& now) {
     readings_.push_back(now);
     const auto is_old = [&](const Now& reading) { return reading.steady + limits_.tombstone_grace <= now.steady; };

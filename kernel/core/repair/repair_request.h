@@ -30,7 +30,7 @@ struct RepairReport {
     /// The completed partitions for which a node did not respond or an entry could not be sent.
     std::uint64_t partitions_failed = 0;
     std::uint64_t ranges_compared = 0;  ///< Hashes compared.
-    std::uint64_t keys_differing = 0;   ///< A lower bound, summed over the other replicas.
+    std::uint64_t keys_differing = 0;   ///< At least this many keys differed, summed over the other replicas.
     std::uint64_t entries_given = 0;
     std::uint64_t bytes_given = 0;
     std::uint64_t entries_fetched = 0;

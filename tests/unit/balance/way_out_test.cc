@@ -15,9 +15,9 @@
 #include "balance/ring_plan.h"
 #include "datacentre_aware.h"
 #include "equal_partitions.h"
+#include "server/planning/ring_cancel.h"
 #include "simple.h"
 #include "tables/catalogue.h"
-#include "server/planning/ring_cancel.h"
 
 namespace ashlar::balance {
 namespace {

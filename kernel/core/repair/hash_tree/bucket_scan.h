@@ -15,7 +15,7 @@
 
 namespace ashlar::repair {
 
-/// The number and size of the live keys that share one token. The defaults exceed any real size.
+/// The number and size of the live keys that share one token. As a threshold, the default values are never reached.
 struct TokenSize {
     std::uint32_t keys = ~std::uint32_t{0};
     std::uint64_t bytes = ~std::uint64_t{0};
@@ -33,11 +33,11 @@ struct TokenTransition {
 struct ScannedBucket {
     std::vector<TokenContent> tokens;  ///< Sorted by token, and without the tokens that hold nothing.
     Token through = 0;                 ///< The scan is complete up to and including this token.
-    /// The latest expiry and the latest purge that the scan has applied, including those that removed an entry
-    /// altogether.
+    /// The times of the latest expiry and of the latest tombstone purge that the hashes reflect. Entries that have
+    /// vanished as a result count too.
     WallTime expired = before_all, purged = before_all;
-    /// The future expiries and purges, sorted by token. If there were too many to list, each TokenContent still has the
-    /// time of its next one.
+    /// The future expiries and tombstone purges, sorted by token. The list is complete only with
+    /// `lists_all_transitions`, but each TokenContent always has the time of its next expiry and purge.
     std::vector<TokenTransition> transitions = {};
     bool lists_all_transitions = false;
     std::vector<LargeToken> large = {};  ///< The tokens that reach `large_from` in keys or bytes.

@@ -54,15 +54,15 @@ public:
     bool follows(Token token) const { return nodes_[bucket_with(token).node].fresh; }
     /// Replaces one entry in the hash of its bucket, unless the bucket is stale.
     void update(Token token, const EntryTimeline& before, const EntryTimeline& after);
-    /// Updates the hashes in a range for the expiries and purges that are due as of `keep`. A bucket can be queried for
-    /// that time only after this call, and can then no longer be queried for a time before those changes.
+    /// Applies the expiries and tombstone purges that are due as of `keep` to the hashes in a range. Call it before
+    /// querying the range for that time. Afterwards, the hashes for times before those changes are no longer known.
     void advance(const TokenRange& range, const Keep& keep) { advance(Place{0, whole_circle}, range, keep); }
     /// Makes the token's bucket stale, because one of its entries has changed and no update() will follow.
     void mark(Token token);
     /// Makes all buckets that overlap the range stale.
     void mark_range(const TokenRange& range);
 
-    /// The longest prefix of a range that a single tree node covers.
+    /// One step of a walk through a range: the longest prefix of the range that a single tree node covers.
     struct Step {
         TokenRange tokens;   ///< The prefix.
         bool known = false;  ///< If this is false, `content` is invalid and the tokens must be scanned.
@@ -76,10 +76,10 @@ public:
 
     /// Notes that a scan of these tokens is beginning, and returns a scan ID to pass to learn().
     std::uint32_t begin(const TokenRange& tokens);
-    /// Stores the result of a scan. The buckets within the tokens get valid hashes, unless mark() was called for them
-    /// during the scan, in which case the result only shows whether they must be split. A scan that ends before its
-    /// bucket does is useful only if it found more than `full` keys. With `finer`, any bucket that is not nearly empty
-    /// is split, because another replica is asking for parts of it.
+    /// Stores the result of the scan `begun`, so that the buckets within `tokens` get valid hashes. A bucket stays
+    /// stale if mark() was called for it during the scan, or if the scan ended early. Buckets with too many keys are
+    /// split even then. With `finer`, any bucket that is not nearly empty is split, because another replica is asking
+    /// for parts of it.
     void learn(const TokenRange& tokens, std::uint32_t begun, const ScannedBucket& found, bool finer = false);
 
     /// Splits a range along bucket boundaries into at most `most` ranges, where `most` is at least 4. A range within
@@ -109,8 +109,8 @@ public:
         TokenRange tokens;
         Content content;
     };
-    /// Appends, in order, the buckets with valid hashes that have changed since they were last returned. It visits at
-    /// most `most` changed buckets, decrements `most` for each, and returns whether none are left.
+    /// Appends the buckets that have valid hashes and have changed since they were last returned. Each changed bucket
+    /// uses up one unit of the budget `most`. Returns true if all changed buckets were visited.
     bool take_changed(std::size_t& most, std::vector<Bucket>& out) {
         return take_changed(Place{0, whole_circle}, most, out);
     }

@@ -9,7 +9,7 @@ namespace {
 /// Expiries are applied to the hashes only after this delay. Comparisons ask for hashes as of the time at which they
 /// began, and would have to rescan a bucket that already includes later expiries.
 constexpr Duration advance_delay = seconds(30);
-/// If a bucket includes expiries more than this far in the future, the clock was wrong, and its size is not trusted.
+/// If a bucket has already applied expiries that lie this far in the future, the clock was wrong, so it is rescanned.
 constexpr Duration expired_lead_most = seconds(60);
 
 }  // namespace

@@ -5,7 +5,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// A bucket tracks at least this many writes before it becomes stale, because even an empty scan costs that much.
+/// A bucket's hash is updated for at least this many writes, because even the smallest rescan costs as much as those.
 constexpr std::uint32_t writes_allowed_least = 16;
 /// A large key group is measured again when about one in this many of its keys has been written or has expired.
 constexpr std::uint32_t watched_part = 16;

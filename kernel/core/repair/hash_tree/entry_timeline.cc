@@ -44,8 +44,8 @@ Content content_of(View key, View settled, WallTime now) {
     return content;
 }
 
-/// Whether a stored entry has a value that is still live at time 0, and so must count in the hash. Values with negative
-/// times, which only a faulty peer can send, are ignored.
+/// Whether a stored entry holds any value, expired or not. Entries of serial tables are ignored, and so are values with
+/// negative times, which only a faulty peer can send.
 bool has_value_at_time_zero(View entry) {
     if (kit::tag_of(entry) == kit::serial_head.tag) return false;
     kit::EntryWalk walk(kit::without_records(entry));

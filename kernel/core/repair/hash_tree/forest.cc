@@ -8,7 +8,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// The memory for the queued expiries and purges of all buckets, unless the minimum per bucket adds up to more.
+/// The memory budget for the queued expiries and purges of all buckets. Each bucket gets a minimum even beyond it.
 constexpr std::size_t transition_memory_bytes = 64 << 20;
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t scan_cost = 8;
 /// Hashing this many bytes disturbs clients about as much as sending one byte to another node does.
 constexpr std::uint64_t scanned_bytes_per_cost = 8;
-/// Scans may always run at this multiple of the guaranteed rebalancing rate, because moved data is hashed too.
+/// Scans are never throttled below this multiple of the rebalancing rate, because moved data must be hashed too.
 constexpr std::uint64_t scanned_bytes_per_moved_byte = 4;
 
 /// The minimum pause between batches. At high write rates, larger batches save wake-ups and repeated lookups.
@@ -109,7 +109,7 @@ void RangeHashes::update_trees(const port::Turn& turn, std::shared_ptr<const Sna
         if (--lookups->running != 0) return;
         working_ = false;
         forest_.end_update(lookups->changes);
-        // The next batch gets as many threads as would have finished this one within the pause between batches.
+        // Choose the number of threads for the next batch so that a batch like this one takes at most `batch_pause`.
         const auto pauses = static_cast<std::size_t>((later.now.steady - lookups->began).us) * lookups->threads /
                             static_cast<std::size_t>(batch_pause.us);
         forest_.plan_lookups(std::min(pauses + 1, lookup_threads_most_));
@@ -170,7 +170,7 @@ bool RangeHashes::advance(Waiting& front, Scan& next) {
     return true;
 }
 
-/// Starts a scan, and first applies the pending writes, so that later writes are tracked from the scan's snapshot.
+/// Starts a scan on a new snapshot. The pending writes are applied to the trees as of that same snapshot.
 void RangeHashes::begin_scan(const port::Turn& turn, const Scan& next) {
     const TableId table = waiting_.front().request.table;
     ++waiting_.front().report.scans;
@@ -269,7 +269,7 @@ void RangeHashes::scanned(Waiting& front, const Scan& done, const ScannedBucket&
         return;
     }
     if (found.through < front.left.first) {
-        // The scan hit its limit before the requested range. Scan a whole bucket again only if this one has been split.
+        // The scan ended before it reached the requested range. Unless it split the bucket, scan only that range next.
         front.wide = forest_.tree(front.request.table).bucket_of(front.left.first, done.keep).tokens != done.tokens;
         return;
     }

@@ -147,7 +147,7 @@ private:
     base::Throttle throttle_;
     Instant scan_at_{0};               ///< The next step of a scan must wait until then.
     Instant update_at_ = port::never;  ///< When the pending writes are applied, even if they are few.
-    Instant full_batch_at_{0};         ///< No batch is applied for being full before this time.
+    Instant full_batch_at_{0};         ///< Even a full batch of writes is not applied before this time.
     bool working_ = false;
     bool hurries_ = false;
     bool stopped_ = false;

@@ -9,15 +9,15 @@ namespace ashlar::repair {
 namespace {
 
 constexpr Sequence after_all_writes = ~Sequence{0};
-/// Dirty marks are written in batches of this size, which is far below the batch limit of any engine.
+/// The records that invalidate saved buckets (dirty marks) are written this many at a time, which any engine accepts.
 constexpr std::size_t marks_per_batch = 256;
 
-/// Returns a dirty mark's key, which is encoded like a hint's so that older releases can compact it after a downgrade.
+/// Returns the engine key of a dirty mark. It has the format of a hint's key, so older releases can compact it too.
 Bytes key_of(const DirtyMark& mark) {
     return tables::encode_hint_key({NodeId{mark.tokens.last}, EntryKey{mark.tokens.first, mark.table, {}}});
 }
 
-/// Writes dirty marks to the engine, or with `are_obsolete` makes them purgeable, and removes them from the list.
+/// Writes the dirty marks to the engine and empties the list. With `are_obsolete`, the engine may then purge them.
 Result<void> write_marks(std::vector<DirtyMark>& marks, bool are_obsolete, StorageEngine& engine) {
     while (!marks.empty()) {
         const std::size_t count = std::min(marks.size(), marks_per_batch);
@@ -79,7 +79,7 @@ void SavedBuckets::invalidate_file() {
     owed_.assign({DirtyMark{TableId{}, whole_circle}});
 }
 
-/// A smaller saved bucket inside the new one needs no dirty mark, because the new one's marks will also cover it.
+/// Saved buckets that are smaller than the new one stay valid, because any write that invalidates it covers them too.
 bool SavedBuckets::make_way(const SavedBucket& bucket) {
     const auto at = first_overlapping(bucket.table, bucket.tokens);
     if (!overlaps(at, bucket.table, bucket.tokens)) return buckets_.size() < buckets_most;

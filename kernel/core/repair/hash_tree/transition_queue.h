@@ -22,7 +22,7 @@ public:
     /// The memory of one queued expiry or purge.
     static constexpr std::size_t transition_bytes = 40;
 
-    /// Creates an empty queue, which covers the time up to the bucket's next expiry and next purge.
+    /// Creates an empty queue. Expiries and purges that the bucket already has are not queued, and will need a rescan.
     explicit TransitionQueue(const Content& content);
 
     /// Queues an expiry or purge of a new entry. `capacity` limits each of the two kinds, and is at least 1.

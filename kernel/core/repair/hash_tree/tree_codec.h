@@ -17,7 +17,7 @@ namespace ashlar::repair {
 /// Identifies the node whose buckets a file holds, and how they were computed.
 struct TreeHeader {
     NodeId node;
-    std::uint32_t life = 0;     ///< The incarnation that wrote the file. Other runs may not have written marks.
+    std::uint32_t life = 0;     ///< The incarnation that wrote the file. Another run may have made it stale.
     std::uint64_t engine = 0;   ///< The hash of the storage engine's name.
     std::uint64_t hashing = 0;  ///< The result of hashing_method().
     std::uint32_t full = 0;     ///< The key limit of a bucket (HashTrees::full()).

@@ -15,11 +15,11 @@ constexpr Duration look_pause = seconds(1);
 /// If data is known to be missing, the comparisons of all partitions begin within this time, even while client latency
 /// is high.
 constexpr Duration haste_span = seconds(20);
-/// The limits on concurrent comparisons. Two let one run while the other waits for a peer. Priority repairs may run
-/// more, unless client latency is high somewhere, because they share disk syncs and need little memory.
+/// The limits on concurrent comparisons. With two, one can work while the other waits for a peer. Priority repairs
+/// share disk syncs and need little memory, so they get the higher limit unless some node's clients see high latency.
 constexpr std::size_t rounds_most = 2, priority_rounds_most = 16;
-/// At least this many comparisons may begin in half a repair interval, so that a difference is repaired soon even if
-/// the node is responsible for only a few groups of partitions.
+/// Comparisons are spaced as if this node had at least this many to start per half interval. Otherwise a node with only
+/// a few groups of partitions would pause for a long time before it repaired a difference.
 constexpr std::size_t led_least = 64;
 /// A repair job with more partitions than this combines several partitions in each comparison.
 constexpr std::size_t single_jobs_most = 256;
@@ -85,8 +85,8 @@ bool AntiEntropy::has_others(const Comparison& state, View datacentre) const {
     });
 }
 
-/// The first replica that is up starts the comparisons. If they keep failing, the next replica takes over, and so on. A
-/// replica that takes over starts only one comparison per waiting period, so several of them cannot cause a storm.
+/// The first replica that is up starts the comparisons. In case they keep failing, the second replica also starts one
+/// when none has succeeded for one convergence target, the third after twice that time, and so on.
 bool AntiEntropy::leads(const Comparison& state, Instant now) const {
     std::int64_t before = 0;
     for (const NodeId owner : state.owners) {
@@ -188,7 +188,7 @@ void AntiEntropy::prioritise_joint(const port::Turn& turn) {
 }
 
 Epoch AntiEntropy::joint_proven() const {
-    // Nothing counts as verified in a ring until the schedule has been updated for it.
+    // After a ring change, report nothing as verified until the schedule has been updated for the new epoch.
     return epoch_ == ring().epoch && unproven_joint_.empty() && unproven_joint_groups_.empty() ? epoch_ : Epoch{};
 }
 
@@ -233,8 +233,8 @@ void AntiEntropy::count_led() {
         std::ranges::count_if(partitions_.apart(), [this](const auto& at) { return is_first(at.second, {}); }));
 }
 
-/// Gives priority to the ranges whose data this node lacks. Their partition groups are compared first, because one such
-/// comparison completes all tables that are empty in those ranges.
+/// Gives priority to the ranges whose data this node lacks. Whole groups of partitions are compared first, because a
+/// single such comparison finishes with all the tables that have no data in those ranges.
 void AntiEntropy::prioritise_missing(const port::Turn& turn) {
     if (!tools_.missing.any()) return;
     const base::TokenRanges gaps = tools_.missing.tokens();
@@ -274,8 +274,8 @@ void AntiEntropy::prioritise_missed(const port::Turn& turn) {
     const bool member = ring().member(tools_.members.self().node) != nullptr;
     for (const auto& [table, token] : tools_.missed.missed()) {
         partitions_.prioritise(table, TokenRange{token, token}, turn.now.steady);
-        // A node that is no longer a replica never hears of the repair, so it forgets the missed writes after the
-        // convergence target. By then the replicas have compared the partition, or their status shows the delay.
+        // Only replicas are told when a partition has been repaired. A former replica therefore drops its record of
+        // missed writes after the convergence target, by which time the replicas should have compared the partition.
         if (member && !partitions_.is_held(table, token))
             tools_.missed.forget_missed(table, TokenRange{token, token}, promised);
     }

@@ -108,8 +108,8 @@ private:
         std::uint32_t times_marked = 0;  ///< MissingRanges::times_marked() when the round began.
         bool whole = false;              ///< The round covers whole partitions and all replicas, and is not a dry run.
         bool allows_purge = false;       ///< The table allowed tombstones to be purged when the round began.
-        bool asks_all = false;           ///< Members that are not replicas are asked even without tombstones.
-        bool needs_survey = false;       ///< A cluster-wide survey checks those members instead (clear_survey.h).
+        bool asks_all = false;           ///< The round contacts every member even if it finds no tombstones.
+        bool needs_survey = false;       ///< A survey (clear_survey.h) checks the members that are not replicas.
         std::optional<WallTime> surveyed_clock;  ///< The slowest member clock in the last survey before the round.
         std::uint64_t survey_generation = 0;     ///< AwaitedProofs::generation() when the round began.
     };

@@ -137,7 +137,7 @@ void AntiEntropy::note_job_proof(const port::Turn& turn, const Running& running,
     }
     const std::vector<TableId>& tables = partitions_.map().replications[group.of.replication].tables;
     if (++group.job_proven != tables.size() * group.of.partitions.size()) return;
-    // The job has verified the whole group. Individually compared partitions keep their own results.
+    // The job has verified the whole group. Record that, except for partitions that have a schedule of their own.
     GroupCells apart;
     for (const auto& [place, state] : partitions_.apart())
         if (state.group == index) apart.add(place.first, state.number);
@@ -163,7 +163,7 @@ void AntiEntropy::hear(const port::Turn& turn, NodeId from, const wire::GroupRes
     GroupCells left_out;
     if (std::ranges::find(group.owners, from) == group.owners.end()) return;
     if (!left_out.assign(end.left_out, group.of.partitions.size())) return;
-    // A failed comparison also keeps this node from taking over if a replica is down, since it would fail too.
+    // Do not take over the comparisons from the sender if it succeeded, or if it failed because a replica is down.
     const bool lacks_owner = std::ranges::any_of(group.owners, [this](NodeId owner) { return down_.contains(owner); });
     if (end.proven || lacks_owner) partitions_.led(index, turn.now.steady);
     if (!end.proven) return;

@@ -181,7 +181,7 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
 
 void AntiEntropy::record_proofs(const port::Turn& turn, const Running& running, const RoundResult& outcome) {
     if (!running.allows_purge) return;
-    // A repair job asks only the replicas, and any other member could still hold a deleted value.
+    // A repair job contacts only the replicas, so it cannot allow a purge if other members might hold a deleted value.
     if (running.job && running.owners.size() < running.members) return;
     if (!outcome.proven.empty())
         kit::invariant(outcome.members_without_hints >= running.members,
@@ -230,15 +230,15 @@ void AntiEntropy::hear(const port::Turn& turn, NodeId from, const wire::SyncResu
     if (state == nullptr || state->tokens != end.tokens || end.age.us < 0) return;
     // Only a replica can have run the comparison, so results and purge cutoffs from other nodes are ignored.
     if (std::find(state->owners.begin(), state->owners.end(), from) == state->owners.end()) return;
-    // A failed comparison also keeps this node from taking over if a replica is down, since it would fail too.
+    // Do not take over the comparisons from the sender if it succeeded, or if it failed because a replica is down.
     const bool lacks_owner = std::ranges::any_of(state->owners, [this](NodeId owner) { return down_.contains(owner); });
     if (end.proven || lacks_owner) state->led_at = turn.now.steady;
     const Asked asked = std::exchange(state->asked[from], {});
     if (!end.proven) return;
     partitions_.equal(*state, Instant{turn.now.steady.us - end.age.us});
     note_proof(place, *state, end.epoch);
-    // Forget the missed writes from before the comparison began. This message may be late, so the start is estimated
-    // safely, as the arrival of the comparison's first request minus its duration.
+    // The comparison has repaired the writes that replicas missed before it began, so forget those. Its start is
+    // estimated on the early side, as the arrival of its first request minus its duration.
     if (asked.at.us != 0) tools_.missed.forget_missed(end.table, end.tokens, Instant{asked.at.us - end.age.us});
     if (end.forget_before.us > 0) permits_.adopt(turn, end.table, end.tokens, end.forget_before);
 }

@@ -25,7 +25,7 @@ PartitionGroups partition_groups(tables::Catalogue& catalogue, const std::vector
         PartitionGroups::TablesAlike& alike = out.replications[replication];
         alike.at.assign(out.ring->claims.size(), PartitionGroups::none);
         ring::Placement& placement = *catalogue.at(alike.tables.front()).placement;
-        // The group that is being filled, for each list of replicas and for whether its partitions are in handover.
+        // Maps a list of replicas, and whether a handover is in progress, to the group that collects such partitions.
         std::map<std::pair<std::vector<NodeId>, bool>, std::uint32_t> last;
         for (const std::uint32_t partition : placement.partitions_of(catalogue.self())) {
             const Token first = out.ring->claims[partition].first;

@@ -17,9 +17,9 @@ constexpr std::uint32_t doublings_most = 12;
 constexpr std::size_t together_most = 1024;
 constexpr std::uint64_t together_keys = 2000;
 
-/// Orders comparisons by urgency. Of two priority repairs, the one that has waited longer on this node goes first. If
-/// they were ordered by their last verification, a partition that other replicas keep verifying would wait for ever
-/// behind those that only this node compares.
+/// Orders comparisons by urgency: priority repairs first, then whatever was verified longest ago. Priority repairs are
+/// ordered by how long they have waited on this node. Otherwise a partition that other replicas keep verifying would
+/// always look recent, and its repair would starve.
 bool goes_before(const Comparison& one, const Comparison& other) {
     if (one.prioritised != other.prioritised) return one.prioritised;
     if (one.prioritised && one.not_before != other.not_before) return one.not_before < other.not_before;
@@ -30,7 +30,7 @@ bool has_any(const std::vector<NodeId>& owners, const std::set<NodeId>& nodes) {
     return std::ranges::any_of(owners, [&nodes](NodeId owner) { return nodes.contains(owner); });
 }
 
-/// Combines the states of two comparisons, keeping the lesser progress and the higher priority.
+/// Merges the scheduling state `one` into `all`, keeping the older verification time and the higher priority.
 void unite(Comparison& all, const Comparison& one) {
     all.equal_at = std::min(all.equal_at, one.equal_at);
     all.led_at = std::min(all.led_at, one.led_at);

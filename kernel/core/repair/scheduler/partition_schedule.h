@@ -46,8 +46,8 @@ struct Comparison {
     Instant not_before{0};
     /// The number of consecutive failures, not counting those caused by a replica that was down.
     std::uint32_t failures = 0;
-    /// When a comparison last ended, not counting those of other replicas that failed although all replicas were up. It
-    /// is initially the time at which this node became a replica.
+    /// When a comparison last ended, or at first when this node became a replica. If this is long ago, this node takes
+    /// over the comparisons. Another replica's failed comparison counts only if some replica was down.
     Instant led_at{0};
     Instant prioritised_at{0};  ///< When priority was last requested.
 };
@@ -141,7 +141,7 @@ public:
     /// Fills in the convergence statistics of each table.
     void report_convergence(Convergence& out, Instant now) const;
     Duration oldest(Instant now) const;
-    /// Returns a time at which all replicas held everything that this node held, unless some have never been compared.
+    /// Returns the time up to which all data on this node is verified to be on the other replicas too, if there is one.
     std::optional<Instant> in_sync_at(Instant now) const;
     const std::map<Place, PartitionState>& apart() const { return apart_; }
 

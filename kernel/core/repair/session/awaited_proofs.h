@@ -1,9 +1,9 @@
 // Holds the ranges whose replicas are in sync until a survey of all members allows their tombstones to be purged.
 //
-// Two surveys (clear_survey.h) replace the request that each comparison would otherwise send to every member. One that
-// ended *before* the comparison supplies the members' clocks, so any tombstone that the comparison missed is too recent
-// to be purged. One that began *after* it shows that no member holds data that the tombstones cover. Only the
-// comparisons that end during one survey can queue up. Event loop only.
+// A survey (clear_survey.h) asks all members at once, so that each comparison need not. A purge needs two surveys. The
+// last one *before* the comparison supplies the members' clocks, which limit how recent a purged tombstone may be. The
+// next one *after* the comparison shows that no member still holds a deleted value. A range waits here for at most two
+// surveys. Event loop only.
 #pragma once
 
 #include <functional>

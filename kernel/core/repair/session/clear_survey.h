@@ -30,7 +30,7 @@ public:
 
     explicit ClearSurvey(RoundTools& tools) : tools_(tools) {}
 
-    /// Whether surveys replace asking each member in every comparison, which needs a large cluster that supports them.
+    /// Whether the cluster uses surveys, which it does if it has Limits::survey_from members and all support them.
     bool is_in_use() const;
     /// Calls `then` with the result of a survey that begins after this call. Only one call may be open at a time.
     void request(const port::Turn& turn, Then then);

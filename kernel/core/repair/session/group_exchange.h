@@ -25,7 +25,7 @@ struct GroupExchangeRequest {
 
 struct GroupOutcome {
     bool answered = false;  ///< All other replicas responded to every request.
-    bool lasting = false;   ///< It failed, and not just because a peer is stopping or has another epoch.
+    bool lasting = false;   ///< The comparison failed for a reason other than a stopping peer or another epoch.
     GroupCells differing;
     /// The highest key count of any replica for each differing partition.
     std::map<std::pair<TableId, std::uint32_t>, std::uint32_t> keys;

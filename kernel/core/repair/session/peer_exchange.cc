@@ -87,7 +87,7 @@ void PeerExchange::next(const port::Turn& turn) {
     end(turn, task_->stopped ? stopped() : Result<void>());
 }
 
-/// Collects this range and all remaining ranges that are empty on the same node, to transfer them in one stream.
+/// `piece` is empty on one of the two nodes. Returns it with all other such ranges, to transfer them in one stream.
 std::vector<TokenRange> PeerExchange::with_alike(const DifferingPiece& piece) {
     std::vector<TokenRange> out{piece.tokens};
     std::erase_if(left_, [&](const DifferingPiece& other) {

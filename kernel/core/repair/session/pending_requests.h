@@ -60,7 +60,7 @@ private:
     };
     /// A peer that does not answer, though it is not down.
     struct UnresponsivePeer {
-        Instant ask_at{0};  ///< The earliest time at which a request waits for this peer again.
+        Instant ask_at{0};  ///< Until this time, the peer is treated as down.
         Duration pause{0};
     };
     /// Hash requests get a long timeout, because the peer may have to scan all of its data.

@@ -31,7 +31,7 @@ namespace ashlar::repair {
 struct Dependencies {
     HashTrees& forest;
     RangeHashes& sums;
-    StorageEngine& engine;  ///< Reports every write to the Merkle trees.
+    StorageEngine& engine;  ///< A WriteTrackingEngine, so that repairs update the Merkle trees too.
     const Joiner& joiner;
     port::Works& works;
     member::Members& members;
@@ -69,7 +69,7 @@ struct Task {
     std::vector<TokenRange> pieces;  ///< The ranges into which the round's tokens were split for the first comparison.
     /// For each range in `pieces`, the value of `visit` when entries in it were last fetched, or 0.
     std::vector<std::uint32_t> learned;
-    std::uint32_t visit = 0;    ///< Numbers the exchanges with one peer after another, from 1.
+    std::uint32_t visit = 0;    ///< The number of the current exchange with a peer, counted from 1.
     WallTime newer_permit{0};   ///< A peer's newer tombstone purge cutoff, which invalidates this round's hashes.
     Sequence last_fetched = 0;  ///< The engine's sequence number for the last page that the round has fetched.
     bool stopped = false;

@@ -50,7 +50,7 @@ void SyncRound::summed(const port::Turn& turn, const HashReport& mine) {
         outcome_.tombstones += piece.tombstones;
         if (request_.partitions.size() > 1) outcome_.tombstones_in.push_back(piece.tombstones);
     }
-    // Members that are not replicas are asked only to purge tombstones or to remove old writer IDs from vector clocks.
+    // Contact the members that are not replicas only if tombstones, or old writer IDs in vector clocks, can be purged.
     if (outcome_.tombstones == 0 && !request_.asks_all) request_.non_owners.clear();
     waiting_ = request_.others.size() + request_.non_owners.size() + 1;
     for (const NodeId node : request_.others) ask(turn, node);
@@ -184,9 +184,9 @@ void SyncRound::next_visit(const port::Turn& turn) {
     end(turn);
 }
 
-/// Begins the second pass by rehashing the ranges in which a replica differed. An entry that only one replica had may
-/// have reached this node by other means, such as a hint, before the exchange with that replica. That exchange found no
-/// difference, so without this check the entry would not be passed on to the other replicas.
+/// Begins the second pass by rehashing the ranges in which a replica differed. Suppose that only replica B had an
+/// entry, and that a hint delivered it to this node before the exchange with B. That exchange then found no difference.
+/// Rehashing reveals the new entry, so that it is still passed on to the other replicas.
 void SyncRound::second_pass(const port::Turn& turn) {
     passed_ = true;
     std::vector<std::size_t> places;
@@ -225,7 +225,7 @@ void SyncRound::visit(const port::Turn& turn, std::size_t other, std::vector<Dif
         if (!outcome) {
             self->failed(peer, outcome.error());
             self->reported_[peer].answered = false;
-            self->copy_.assign(self->copy_.size(), false);  // The next replica must supply the rest.
+            self->copy_.assign(self->copy_.size(), false);  // Compare with the next replica in full.
         }
         if (self->task_->newer_permit.us != 0) return self->end(later);
         self->next_visit(later);

@@ -23,7 +23,7 @@ struct RoundRequest {
     Keep keep{};
     std::vector<NodeId> others;      ///< The other replicas.
     std::vector<NodeId> non_owners;  ///< All other members, if tombstones can be purged.
-    bool asks_all = false;           ///< The other members are asked even if there is no tombstone.
+    bool asks_all = false;           ///< `non_owners` are contacted even if the round finds no tombstones.
     /// The other members are not asked, so the caller must check them before any purge (awaited_proofs.h).
     bool needs_survey = false;
     bool dry_run = false;
@@ -32,7 +32,7 @@ struct RoundRequest {
 struct RoundResult {
     bool answered = false;  ///< All other replicas responded to every request.
     std::size_t equal = 0;  ///< Partitions in which nothing differed when the round began.
-    bool lasting = false;   ///< It failed, and not just because a peer is stopping or has another epoch or cutoff.
+    bool lasting = false;   ///< The round failed, and not over a stopping peer, an epoch or a purge cutoff.
     WallTime newer_permit{0};
     /// The ranges in which all replicas have the same hash and no other member holds data, each with the lowest clock
     /// reading that was reported.

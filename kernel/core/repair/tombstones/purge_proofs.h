@@ -37,7 +37,7 @@ private:
         Instant ripens{0};
         WallTime floor(Instant now) const { return waiting.us != 0 && ripens <= now ? waiting : ripe; }
     };
-    /// A period of at most a quarter of the grace period, with the highest cutoff passed to prove() up to its end.
+    /// An item of the log behind permit_limit(): the highest cutoff so far, for up to a quarter of the grace period.
     struct Period {
         Instant began;
         WallTime highest_floor;

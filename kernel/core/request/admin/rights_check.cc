@@ -80,8 +80,8 @@ Result<void> check_users(const RightsChange& change) {
                                 "`ashlar acl --ungranted`, and then restrict access; or add --force"));
 }
 
-/// Returns a member's certificate with its CA chain, which the member does not report. The chain is known if the member
-/// has connected with that certificate. Otherwise the chain of another node with the same issuer is assumed.
+/// Returns a member's certificate together with its CA chain. Members do not report their chain, so it is taken from
+/// the member's connection to this node, or else from another node's certificate with the same issuer.
 kit::CertificateId certificate_of(const wire::RightsResponse& member, const access::OwnSecurity& own) {
     kit::CertificateId out{member.name, member.serial, member.issuer};
     if (own.certificate.issuer == member.issuer) out.chain = own.certificate.chain;

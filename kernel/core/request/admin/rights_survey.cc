@@ -74,7 +74,7 @@ void RightsSurvey::ask(const port::Turn& turn, bool with_users, Instant deadline
     // Request numbers start at the current time, so that a response from before a restart cannot match a new request.
     ref_ = std::max({ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us), report_of_failing_audit_ref + 1});
     const ledger::State& state = changes_.state();
-    // The other half of the time is left for the change that follows the survey.
+    // The survey may use half of the time until the deadline, which leaves the rest for the change of permissions.
     const Duration half{deadline.us == 0 ? survey_patience.us : (deadline - now).us / 2};
     Question& question = questions_.emplace_back(Question{{wire::Ref{ref_}, state.agreed.epoch(), with_users},
                                                           now + std::min(survey_patience, half),

@@ -27,7 +27,7 @@ Result<void> add_table(const tables::Catalogue& catalogue, ledger::Agreed& state
     }
     if (auto settled = settle_mirror_role({}, state.epoch(), table); !settled) return settled;
     table.id = TableId{++state.last_table};
-    // `owned_since` needs a newer metadata format, so it is set here, where members that cannot read it are detected.
+    // The first serial table sets `owned_since`, so that members too old for this field make the creation fail.
     if (catalogue.is_serial(table) && !catalogue.has_serial_table(state))
         state.owned_since = Epoch{state.epoch().value + 1};
     state.tables.insert(at, table);

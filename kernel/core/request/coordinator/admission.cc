@@ -20,9 +20,9 @@ Result<void> admit_expiry(WallTime expires, WallTime now) {
                 kit::text("expires_us is ", expires.us, ", in microseconds since 1970; ", what, now.us));
 }
 
-/// Returns the timestamp for a value that is being restored. Its original timestamp may be in the future, if it came
-/// from a wrong clock. A serial table keeps such a timestamp, because it is the fencing token. Under last-write-wins
-/// the true time is unknown, so the value gets the earliest possible timestamp and replaces nothing.
+/// Returns the timestamp for a value that is being restored, which is normally its original one, `written`. Under
+/// last-write-wins, a timestamp in the future came from a wrong clock, so the value gets the earliest timestamp and
+/// replaces nothing. A serial table keeps even a future timestamp, because that is the fencing token.
 Result<WallTime> admit_written(const AdmissionContext& gate, const tables::ServedTable& table, WallTime written,
                                WallTime now) {
     const bool has_order = table.resolver.stamps_decide() || table.is_serial();
@@ -115,7 +115,7 @@ bool is_applied(const tables::ServedTable& table, View value) {
 
 /// Checks that `seen`, the highest version that a context claims for one writer, can exist. See admit_counters().
 Result<void> admit_counter(const AdmissionContext& gate, const Dot& seen, View held) {
-    // This entry covers all writer IDs (actors) before some epoch. With a future epoch it would hide all new writes.
+    // kit::past_actor stands for all writers before the epoch `seen.counter`. A future epoch would hide new writes.
     if (seen.actor == kit::past_actor) {
         if (seen.counter <= gate.dots.named_from().value) return {};
         return fail(Code::unavailable, kit::text("the context refers to epoch ", seen.counter,
@@ -231,7 +231,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
     const Consistency& asked = request.consistency;
     const bool by_table = asked.level == Level::table_default;
     op.write_level = by_table ? table.table->write : asked;
-    // The read before a write uses the write's level if the client chose one or this is a put_if, else the default.
+    // Reads use the level that the client chose, or else the table's read level. A put_if reads at its write level.
     op.read_level = by_table && op.call != port::Call::put_if ? table.table->read : op.write_level;
     if (op.writes()) {
         if (table.table->read_only)

@@ -21,8 +21,8 @@ protected:
     ~WaitingCalls() = default;
 };
 
-/// Replaces quorum reads and writes for the single keys of a table whose resolver has the capability ordered_by_leader.
-/// Both methods may end the operation (request_lifecycle.h).
+/// Serves single-key requests to serial tables (resolver capability ordered_by_leader), in place of quorum reads and
+/// writes. Both methods may end the operation (request_lifecycle.h).
 class TableProtocol {
 public:
     /// Takes over a validated operation, moves it to Stage::with_leader, and eventually answers it. This is called
@@ -38,7 +38,7 @@ protected:
 /// Intercepts authorised requests to the system table in which mirrors record their state (docs/disaster_recovery.md).
 class MirrorRecordWrites {
 public:
-    /// Returns true if the module has taken over the request, because a target table's settings must change first.
+    /// Returns true if the module will serve the request later, after it has changed the mirrored table's settings.
     virtual bool defers(const port::Turn& turn, const port::Request& request) = 0;
 
 protected:

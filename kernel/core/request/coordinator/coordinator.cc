@@ -10,7 +10,7 @@ namespace {
 
 /// After a start, requests wait at most this long for the first gossip.
 constexpr Duration early_most = seconds(1);
-/// For this long after that wait, a restarted node may still be fetching metadata changes that it missed.
+/// For this much longer, a request for an unknown table may just mean that this node has yet to fetch newer metadata.
 constexpr Duration catching_up_most = seconds(5);
 
 bool knows_of_later_epoch(const member::Members& members, const Ring& ring) {
@@ -211,8 +211,8 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
 void Coordinator::read_done(const port::Turn& turn, base::SlotId id, const LocalReadResult& answer) {
     Operation* op = ops_.find(id);
     if (op == nullptr) return;
-    // This node's own response to a quorum read may arrive during the lookup that follows that read. It must not be
-    // taken for the lookup's result: it is older, so a version built on it could replace a write made in between.
+    // Match the result to the stage, because this node's part of a quorum read may finish late, during the write's
+    // lookup. That result is older than the lookup's, so a version built on it could replace a newer write.
     if (answer.is_lookup && (op->stage() == Stage::looking_up || op->stage() == Stage::resending)) {
         op->waits.note(turn, answer.began, wire::WaitCause::disk);
         versions_.continue_after_lookup(turn, *op, answer);

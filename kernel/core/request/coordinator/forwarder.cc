@@ -61,7 +61,7 @@ bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::Ser
     const Walk& walk = table.placement->walk(op.token);
     if (tables::is_owner(walk, context_.catalogue.self())) return false;
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
-    // A restored value must not replace a newer one. Unless the table is last-write-wins, only a replica can check.
+    // Only a replica can check that a restored value replaces no newer one. Last-write-wins needs no such check.
     if (op.written_at.us != 0 && !table.resolver.stamps_decide())
         std::erase_if(op.candidates, [&](const auto& target) { return !tables::is_owner(walk, target.node); });
     if (!op.candidates.empty() && op.candidates.front().node == context_.catalogue.self()) return false;
@@ -109,8 +109,8 @@ void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op)
     op.drawn = true;
 }
 
-/// Asks the next candidate whether it is ready to coordinate the write or, once a coordinator has been chosen, to
-/// finish replicating the write if it has a copy. Returns false if no candidate is reachable.
+/// Sends the write to the next reachable candidate, or returns false if there is none. Before a coordinator is chosen,
+/// the candidate is asked whether it is ready. Afterwards, it is asked only to replicate a copy that it already has.
 bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
     wire::ForwardRequest ask = to_message(op);
     ask.ref = ops_.ref_of(op.id);
@@ -161,8 +161,8 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     const base::SlotId id = ops_.id_of(ready.ref);
     Operation* op = ops_.find(id);
     ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
-    // Ignores a late "ready" from a node that has since been asked only to finish the write. If that node were chosen,
-    // its response to the second request would be mistaken for the coordinator's result.
+    // Ignore a late "ready" from a node that has since been sent a second request, to replicate an existing copy. If
+    // that node became the coordinator, its response to the second request would be mistaken for the write's result.
     if (ask == nullptr || ask->finishes || coordinator_of(*op).value != 0) return;
     ops_.note_wait(turn, *op, *ask, ready.waited);
     if (ops_.send(turn, from, wire::ForwardStart{ready.ref, ready.there})) {
@@ -174,7 +174,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     lost(turn, *op, from);
 }
 
-/// Only replicas are asked. A fallback node would wait for the same replicas and add load to a slow cluster.
+/// Fallback nodes are not asked, because they would wait for the same slow replicas and only add load.
 void Forwarder::ask_next_owner(const port::Turn& turn, Operation& op) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (op.candidates.empty() || table == nullptr) return;
@@ -193,7 +193,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
     ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
     if (ask == nullptr) return;
     ops_.note_wait(turn, *op, *ask, answer.waited);
-    // This time includes the whole write, so the failure detector gets it only to clear an earlier report of silence.
+    // If the node was reported as silent, tell the failure detector that it has responded after all.
     if (ask->is_covered) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
     ask->state = answer.fault.none() ? ReplicaRequest::State::yes : ReplicaRequest::State::no;
     if (!answer.fault.none()) {

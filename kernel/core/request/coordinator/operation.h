@@ -49,7 +49,7 @@ struct ReplicaRequest {
     NodeId relay = {};        ///< If set, the write was sent through this node and not yet directly.
     bool returned = false;    ///< The replica was recently down, so it counts only if too few others respond.
     bool finishes = false;    ///< The node may only replicate its copy of a forwarded write, not create it.
-    Instant heard{0};         ///< When the replica last responded, since a hash may be followed by the entry.
+    Instant heard{0};         ///< When the replica last responded. It may send a hash first, then the entry.
     ring::Sides sides = ring::both_sides;  ///< With ReadOptions::both_rings, the rings in which the replica counts.
 };
 
@@ -91,7 +91,7 @@ struct OperationHead {
     std::shared_ptr<const ring::Needs> read_needs;
     Instant began;
     Instant deadline;
-    Epoch term;     ///< The epoch in which the key's replicas had last changed when they were asked (epoch_fence.h).
+    Epoch term;     ///< The epoch of the last change of the key's replicas, sent with each request (epoch_fence.h).
     Error trouble;  ///< The error of the last replica that failed.
     port::Call call = port::Call::get;
     bool strict = false;          ///< Fallback nodes do not count towards the quorum.
@@ -118,7 +118,7 @@ struct WriteOptions {
     WallTime stamp{0};       ///< For last-write-wins: the latest timestamp seen, and later the write's own.
     Duration ttl{0};         ///< Zero means that the value never expires.
     Duration touch{0};       ///< A get extends the TTL of the values that it finds to at least this.
-    WallTime touched_at{0};  ///< If set, the get read `gathered` then, and is now writing back `value`.
+    WallTime touched_at{0};  ///< If set, the time of the read whose values a get is rewriting with a new TTL.
     WallTime expires{0};     ///< If set, the client chose this expiry time, and `ttl` is the time that remained.
     WallTime written_at{0};  ///< If set, the value is being restored and was first written at this time.
     Consistency write_level;
@@ -137,11 +137,11 @@ struct StageParts {
         Instant count_returned_at = port::never;  ///< When responses of recently restarted replicas start to count.
         bool counts_returned = false;
     } reading;
-    /// What was known of this node's entry at the time of the lookup.
+    /// Facts recorded when a write looked up the key's current entry on this node.
     struct {
         std::uint64_t complete_through = 0;  ///< See Change::complete_through.
         Sequence seen_at = 0;                ///< The entry reflects all writes up to this one; 0 if that is unknown.
-        std::optional<std::uint64_t> past;   ///< PastActors::proven(), if this node has the whole partition.
+        std::optional<std::uint64_t> past;   ///< PastActors::proven(): which old writer IDs may be dropped.
     } lookup;
     struct {
         Dot made;                         ///< The dot of the new version.

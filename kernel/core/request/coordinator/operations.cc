@@ -13,7 +13,7 @@ namespace {
 constexpr Duration epoch_pause_least = milliseconds(20);
 constexpr Duration epoch_pause_most = milliseconds(320);
 
-/// Whether the operation has an alternative to waiting for this response.
+/// Whether the operation could continue without this response, for example by asking another node.
 bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask) {
     switch (op.stage()) {
         case Stage::writing:
@@ -242,7 +242,7 @@ void Operations::note_unanswered(const port::Turn& turn, Operation& op, const Re
     const NodeId node = ask.target.node;
     if (node == context_.catalogue.self())
         return op.waits.note(turn, ask.sent, op.stage() == Stage::with_leader ? Cause::queue : Cause::disk);
-    // No late response is awaited from a leader or coordinator, whose delay may be caused by a third node.
+    // Watch for a late response that explains the delay, except from a node that may itself be waiting for others.
     if (op.stage() != Stage::with_leader && op.stage() != Stage::forwarded)
         slow_.late().expect(now, node, ref_of(op.id), ask.sent);
     op.waits.note(turn, ask.sent, slow_.late().cause_of(now, node, now - ask.sent), node);
@@ -253,7 +253,7 @@ void Operations::note_pending(const port::Turn& turn, Operation& op) {
     if (stage == Stage::queued) return op.waits.note_since_last(turn, wire::WaitCause::queue);
     if (stage == Stage::looking_up || stage == Stage::resending)
         return op.waits.note_since_last(turn, wire::WaitCause::disk);
-    // For a serial table, `epoch_wait` also times the wait for the leader, so it does not always indicate a pause.
+    // Find out whether the operation is pausing for a new ring. Serial tables use `epoch_wait` for other waits too.
     const bool pauses = stage == Stage::with_leader ? !op.awaits_replicas() : op.epoch_wait.until != port::never;
     if (pauses) return op.waits.note_since_last(turn, wire::WaitCause::ring);
     for (const ReplicaRequest& ask : op.asks)

@@ -99,7 +99,7 @@ public:
     void count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::State state);
     /// Lets the responses of recently restarted replicas count towards the quorum. Returns false if there are none.
     bool count_returned(Operation& op);
-    /// Delays count_returned() to let other replicas respond. Returns false if there is nothing to count or await.
+    /// If a recently restarted replica has responded, gives the others a moment to do so too. Returns whether it waits.
     bool await_others(const port::Turn& turn, Operation& op) const;
     /// Records a replica's round-trip time for the failure detector, for speculative reads and for the slow log.
     void note_response_time(const port::Turn& turn, Operation& op, NodeId node, const wire::Waited& theirs);

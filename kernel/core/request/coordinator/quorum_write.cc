@@ -153,7 +153,7 @@ std::vector<NodeId> QuorumWrite::without_write(const Operation& op, bool ended) 
 void QuorumWrite::keep_hints(const port::Turn& turn, const Operation& op) {
     const NodeId self = context_.catalogue.self();
     for (NodeId owner : without_write(op, true)) {
-        // Unless this node is still a replica, the entry is stored again, as its copy may have been deleted.
+        // The hint can refer to this node's own copy only if this node is still a replica and has stored the write.
         const Walk& walk = context_.catalogue.at(op.table).placement->writers(op.token);
         const bool here = tables::is_owner(walk, self) &&
                           std::any_of(op.asks.begin(), op.asks.end(), [self](const ReplicaRequest& ask) {

@@ -30,8 +30,8 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
         if (const auto own = replicas_.read_alone(turn, op, *table)) return complete(turn, op, *own, true);
         ops_.choose_readers(op, *table, TokenRange{op.token, op.token}, op.token);
     }
-    // Prefers replicas that accept writes. One that does not stays stale, so every read of it would cause another
-    // write-back, which the change feed would report as a change that followers read again, without end.
+    // Prefer replicas that accept writes. A replica that rejects them stays stale, so each read would cause another
+    // write-back. The change feed would report that write, its consumers would read the key again, and so on.
     if (op.read_options.writes_back)
         std::stable_partition(op.candidates.begin(), op.candidates.end(),
                               [this](const tables::Target& one) { return context_.health.takes_writes(one.node); });
@@ -114,8 +114,8 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
         replies_.send_not_stored(turn, op, reading);
         return lifecycle_.answered(turn, op.id);
     }
-    // The write replaces the versions that were read; for a put_if that expects no value, at most a tombstone. A remove
-    // leaves a tombstone even if nothing was found, so that a restore in progress cannot bring back an older value.
+    // Use the context that was read, so that the write replaces those versions. A put_if does so only if it expects no
+    // value. A remove writes a tombstone even for a missing key, so that a running restore cannot bring a value back.
     if (reading != nullptr && (!is_conditional || saw_nothing(op.seen))) {
         op.seen.assign(reading->context);
         if (!op.has_context()) op.context = ContextSource::read;

@@ -10,7 +10,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Whether the request ID of `version` is being reused for a different write. CRDTs and expired values never show this.
+/// Whether `op` reuses the request ID of `version` for a different write. It is false for CRDTs and expired values.
 bool is_another(const Operation& op, const tables::ServedTable& table, const Version& version) {
     if (version.kind != VersionKind::value || is_operation(table, op)) return false;
     return op.call == port::Call::remove || version.value != View(op.value);
@@ -119,8 +119,8 @@ void Retries::finish_forwarded(const port::Turn& turn, Operation& op, View held)
     lifecycle_.refuse(turn, op.id, fail(Code::unavailable, "this node has not received the write"));
 }
 
-/// Whether the stored entry still contains the earlier attempt. It can be lost to a damaged block, a delivered hint or
-/// a purged tombstone, and acknowledging the retry would then promise copies that do not exist.
+/// Whether the stored entry `held` still contains the write's first attempt. A damaged block, a hint delivery or a
+/// tombstone purge can remove it, and the retry must then not be acknowledged as already stored.
 bool Retries::still_holds(const port::Turn& turn, const Operation& op, View held) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr || held.empty()) return false;

@@ -9,10 +9,10 @@
 namespace ashlar::request {
 namespace {
 
-/// Memory reserved for a page, as a multiple of the largest reply: what a quorum of three and one speculative read
-/// return, and the page itself.
+/// The memory reserved for a page, as a multiple of the page's size limit. It covers the responses of a quorum of two
+/// replicas and of one speculative read, and the page itself.
 constexpr std::uint64_t replies_in_memory = 4;
-/// The least that a page may read, because even a small page may have to skip many entries in few round trips.
+/// A page may always read this many bytes, so that a small page can skip many entries without many round trips.
 constexpr std::uint64_t page_bytes_least = 256 * 1024;
 /// The most pages of one table that may wait for memory. A page takes up to about 10 ms on a worker thread, so the last
 /// of them waits about a second.

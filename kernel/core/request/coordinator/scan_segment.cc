@@ -69,11 +69,11 @@ bool ScanCoordinator::is_outdated(const Operation& op) {
 }
 
 void ScanCoordinator::speculate(const port::Turn& turn, Operation& op, const tables::Target& target) {
-    // The slow replica may be the one that was asked for entries, so a hash is enough only once entries have arrived.
+    // Ask for just a hash only if entries have arrived, because the slow replica may be the one that should send them.
     if (!ask_replica(turn, op, target, !segment_of(op).parts.empty())) advance_segment(turn, op, {});
 }
 
-/// Asks one replica, for a hash only if `can_compare`. Returns false if its result or failure has been counted at once.
+/// Asks a replica for its entries, or with `can_compare` maybe only their hash. Returns whether a response is pending.
 bool ScanCoordinator::ask_replica(const port::Turn& turn, Operation& op, const tables::Target& target,
                                   bool can_compare) {
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
@@ -160,7 +160,7 @@ void ScanCoordinator::count_part(Operation& op, ReplicaRequest& ask, RangePart p
     count_answer(op, ask, answer);
 }
 
-/// Counts the replicas whose hash matches the entries received. If no match can come, asks the others for entries.
+/// Counts the replicas whose hash matches the entries received, and if necessary asks the others for their entries.
 void ScanCoordinator::compare_digests(const port::Turn& turn, Operation& op) {
     SegmentState& state = segment_of(op);
     if (state.digests.empty() || (state.parts.empty() && awaits_entries(op))) return;

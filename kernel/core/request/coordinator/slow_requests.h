@@ -59,8 +59,8 @@ public:
     /// Like answered(), for a request that is answered in the step in which it arrived and has no operation left.
     const port::Timing* answered_at_once(const port::Turn& turn, const port::Request& request, bool failed);
 
-    /// Reports a stall of the event loop. Replies are sent at the end of a turn, so a stall also delays requests that
-    /// were answered in time. Only the last of those is remembered and can be logged, but it is often the cause.
+    /// Reports a stall of the event loop. Replies leave at the end of a turn, so a stall delays even finished requests.
+    /// The last finished request may then be logged as slow, and it is often the cause of the stall.
     void stalled(const port::Stall& stall);
 
     LateResponses& late() { return late_; }
@@ -68,8 +68,8 @@ public:
     void hear(const port::Turn& turn, NodeId from, wire::Ref ref, const wire::Waited& theirs) {
         if (!late_.empty() && late_.hear(turn, from, ref, theirs, members_)) release(turn.now.steady, false);
     }
-    /// Passes on the slow requests that were held back until a silent replica reports the cause of its delay: those
-    /// whose cause is now known or that have waited too long, or `all`. Whoever set the observer must call this often.
+    /// A slow request is held back until its silent replica reports the cause of the delay. This passes the requests
+    /// that are explained or have waited too long (or `all`) to the observer, whose owner must call it often.
     void release(Instant now, bool all);
 
 private:
