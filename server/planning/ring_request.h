@@ -87,7 +87,7 @@ struct HotKeyReport {
     Bytes key;
     bool cut = false;                ///< `key` is truncated.
     std::uint32_t share_milli = 0;   ///< The key's share of the partition's requests, in thousandths.
-    std::uint32_t load_milli = 0;    ///< The partition's share of a replica's requests (the highest), in thousandths.
+    std::uint32_t load_milli = 0;    ///< The partition's share of requests, in thousandths; the maximum over `nodes`.
     std::vector<std::string> nodes;  ///< The names of the nodes that report the key.
 };
 

@@ -79,7 +79,7 @@ std::vector<std::string> names_of(CLI::App& app) {
     return out;
 }
 
-/// Returns the command that an alias or a released name stands for, or else the word itself.
+/// Returns the command that an alias or a command's former name stands for, or else the word itself.
 std::string verb_of(const CLI::App& app, const std::string& word) {
     for (const Alias& alias : aliases)
         if (alias.parent == app.get_name() && alias.word == word) return std::string(alias.verb);

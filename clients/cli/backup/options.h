@@ -19,7 +19,7 @@ struct BackupCreate {
     bool allow_missing = false;   ///< Continues even if acknowledged writes may exist only on missing nodes.
     std::uint32_t transfers = 4;  ///< The number of files to copy in parallel.
     std::uint64_t reread_bytes = std::uint64_t{1} << 30;  ///< How much stored data to read back and check for damage.
-    bool count = true;                                    ///< Makes the nodes count their entries.
+    bool count = true;                                    ///< Records each node's entry count, for `backup verify`.
     bool discover = true;                                 ///< Also backs up the members that --admin does not list.
 };
 struct BackupList {

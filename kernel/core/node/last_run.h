@@ -16,7 +16,7 @@ struct UnconfirmedStart {
     std::uint32_t life = 0;         ///< The incarnation before the unconfirmed start.
     std::uint32_t next_life = 0;    ///< The incarnation announced after that start, or `life` if there is none.
     std::uint64_t lease = 0;        ///< The highest reserved version counter before that start.
-    std::uint64_t next_lease = 0;   ///< The highest version counter of the next reservation within `life`.
+    std::uint64_t next_lease = 0;   ///< The lease after that start, or UINT64_MAX if it announced a new incarnation.
     std::vector<NodeId> unheard{};  ///< The members not heard from since. Empty if no start is unconfirmed.
 
     /// Whether this disk never used the incarnation or lease that a member reports, which shows that it is outdated.

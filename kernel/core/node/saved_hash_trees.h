@@ -13,7 +13,7 @@ struct Parts;
 /// Returns the file header with which this node saves its Merkle trees.
 repair::TreeHeader tree_header(const Parts& parts, const repair::HashTrees& forest);
 
-/// Call this before the first write, and before the Merkle trees are first used.
+/// Restores the saved Merkle trees into `forest`, if usable. Call it before the first write and any use of the trees.
 void restore_hash_trees(const Parts& parts, WallTime now, tables::Catalogue& catalogue,
                         const tables::MissingRanges& missing, repair::HashTrees& forest);
 

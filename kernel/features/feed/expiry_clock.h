@@ -14,7 +14,7 @@ class ExpiryClock {
 public:
     /// Call this regularly, even while there are no followers.
     void observe(const Now& now);
-    /// Notes the clocks of the position's members, as gossip has last reported them.
+    /// Records the slowest wall clock, according to gossip, among the other live nodes whose logs `position` follows.
     void compare(Instant now, const Position& position, const Parts& parts);
     WallTime read(const Now& now) const;
 

@@ -1,10 +1,10 @@
 // A proxy through which all connections between ZeroMQ and other nodes pass, with or without TLS.
 //
-// ZeroMQ listens and connects only on Unix sockets that no other process can use. The gateway accepts connections from
-// other nodes on the background port, and dials outgoing ones. With TLS, a peer must present a node certificate of this
-// cluster, and each message is attributed to its peer by the descriptor on which it arrived. In mode `both`, plaintext
-// connections are accepted too, and a node that does not accept TLS is dialled in plaintext for a while. Use the class
-// only on the event loop, and keep it alive while the loop runs.
+// ZeroMQ itself uses only private Unix sockets. The gateway accepts TCP connections from other nodes on the background
+// port, and dials outgoing ones. With TLS, a peer must present a node certificate of this cluster; guest_of() tells
+// which peer sent a message. If security.mode is `both`, plaintext connections are accepted too, and a node that does
+// not accept TLS is dialled in plaintext for a while.
+// Use the class only on the event loop, and keep it alive while the loop runs.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>

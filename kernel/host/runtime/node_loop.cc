@@ -31,8 +31,8 @@ NodeLoop::NodeLoop(Reactor& reactor, ReplyWriter answers, ReadThreads read_threa
     reactor_.on_wake([this] { take_finished(); });
     reactor_.on_alarm([this] {
         wakes_at_ = not_armed;
-        // Restore stepped_, so that a timer wakeup alone causes no TurnEnded event. After a TurnEnded, the node
-        // postpones its timers and asks to be woken again soon, so it would never become idle.
+        // A timer wakeup alone must not cause a TurnEnded event, so undo step()'s change to stepped_. The node responds
+        // to TurnEnded by postponing its timers and asking for another wakeup, so the two would alternate forever.
         const bool had_events = stepped_;
         step(port::Woken{});
         stepped_ = had_events;

@@ -6,7 +6,7 @@
 namespace ashlar::rocks {
 namespace {
 
-/// The limit on changes per slice of a sweep, because the event loop stores them all without yielding.
+/// The most entries that one call of Sweep::read() may change, since the event loop stores them all without yielding.
 constexpr std::size_t max_slice_changes = 512;
 constexpr std::int64_t max_sweep_intervals = 16;
 

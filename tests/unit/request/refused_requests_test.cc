@@ -65,7 +65,7 @@ TEST(Reach, ANodeWithAFullDiskDoesNotCountForWrites) {
     EXPECT_EQ(refused.tables, std::vector<std::string>{"default"});
 }
 
-/// Returns a catalogue in which all partitions are moving from nodes 1 to 3 to nodes 4 to 6, at this stage.
+/// Returns a catalogue in which all partitions are moving from nodes 1-3 to nodes 4-6, and the move is at `stage`.
 tables::Catalogue moving(const Replicator& replicator, port::MoveStage stage) {
     ledger::Agreed agreed;
     const auto ring_of = [](std::uint64_t first, Epoch epoch) {

@@ -32,7 +32,7 @@ struct RoundRequest {
 struct RoundResult {
     bool answered = false;  ///< All other replicas responded to every request.
     std::size_t equal = 0;  ///< Partitions in which nothing differed when the round began.
-    bool lasting = false;   ///< The round failed, and not over a stopping peer, an epoch or a purge cutoff.
+    bool lasting = false;   ///< The round failed for a reason other than a shutdown or a stale epoch or purge cutoff.
     WallTime newer_permit{0};
     /// The ranges in which all replicas have the same hash and no other member holds data, each with the lowest clock
     /// reading that was reported.
