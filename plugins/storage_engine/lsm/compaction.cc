@@ -24,6 +24,11 @@ std::vector<TablePtr> overlapping(const std::vector<TablePtr>& level, const std:
     return out;
 }
 
+std::vector<TablePtr> undamaged(std::vector<TablePtr> tables) {
+    std::erase_if(tables, [](const TablePtr& table) { return table->damaged(); });
+    return tables;
+}
+
 /// The first level below `level` that has keys in the range of the table, or else `level` itself.
 std::uint32_t first_overlap_below(const Version& version, std::uint32_t level, const TablePtr& table) {
     for (std::uint32_t below = level + 1; below < level_count; ++below)
@@ -96,9 +101,7 @@ std::optional<Compaction> CompactionPicker::by_size(const Version& version, Leve
     // The tree grows by moving all of its last level one level down, which rewrites nothing.
     if (const std::uint32_t last = sizes.last(); sizes.load(last) >= 1)
         return Compaction{Compaction::Kind::move, last, last + 1, version.levels[last], {}};
-    std::vector<TablePtr> flushed;
-    for (const TablePtr& table : version.levels[0])
-        if (!table->damaged()) flushed.push_back(table);
+    std::vector<TablePtr> flushed = undamaged(version.levels[0]);
     double best = static_cast<double>(flushed.size()) / static_cast<double>(tuning_.l0_compact_tables);
     std::uint32_t level = 0;
     for (std::uint32_t i = 1; i < sizes.last(); ++i) {
@@ -162,6 +165,17 @@ std::optional<Compaction> CompactionPicker::into_level(const Version& version, s
     return out;
 }
 
+/// Brings the tombstones of a table one step closer to the values that they cover, and never past any of those.
+std::optional<Compaction> CompactionPicker::towards_values(const Version& version, std::uint32_t level,
+                                                           const TablePtr& table) const {
+    const std::uint32_t below = first_overlap_below(version, level, table);
+    if (level == 0 && below != 0) return into_level(version, 0, 1, undamaged(version.levels[0]));
+    // A table that is not directly above those values may overlap all of the data. It is therefore first rewritten to
+    // there in pieces, each of which overlaps little.
+    if (below > level + 1) return Compaction{Compaction::Kind::merge, level, below - 1, {table}, {}};
+    return into_level(version, level, below, {table});
+}
+
 std::optional<Compaction> CompactionPicker::by_retirement(const Version& version, const PurgePermits& permits,
                                                           Sequence applied, WallTime now) const {
     if (version.range_tombstones->empty() && permits.empty()) return {};
@@ -176,11 +190,7 @@ std::optional<Compaction> CompactionPicker::by_retirement(const Version& version
             bool expired =
                 (f.mortal - std::min(f.dead, f.mortal)) * worth_part >= f.entries && f.made + look_for_expired < now;
             if (!dead && !expired) continue;
-            // A tombstone has to meet the value that it covers. A table that is not directly above those values may
-            // overlap all of the data, so it is first rewritten to there in pieces, each of which overlaps little.
-            const std::uint32_t below = first_overlap_below(version, level, table);
-            if (below > level + 1) return Compaction{Compaction::Kind::merge, level, below - 1, {table}, {}};
-            auto found = into_level(version, level, below, {table});
+            auto found = towards_values(version, level, table);
             if (found && (level == 0 || f.made + settle_again < now || pays_for(f, found->lower, tuning_))) return found;
         }
     return {};

@@ -47,6 +47,7 @@ private:
     std::optional<Compaction> by_size(const Version& version, LevelSizes::Limit limit);
     std::optional<Compaction> by_retirement(const Version& version, const PurgePermits& permits, Sequence applied,
                                             WallTime now) const;
+    std::optional<Compaction> towards_values(const Version& version, std::uint32_t level, const TablePtr& table) const;
     std::optional<Compaction> into_level(const Version& version, std::uint32_t level, std::uint32_t below,
                                          std::vector<TablePtr> upper) const;
     TablePtr nth_from_cursor(const Version& version, std::uint32_t level, std::size_t n) const;

@@ -23,6 +23,19 @@ bool due(WallTime last, WallTime now, Duration every) {
     return now < last || last + every <= now;  // the wall clock may jump back
 }
 
+/// A file's tombstones are purged no earlier than a grace period after the file was made. On their way down to the last
+/// level they keep their age, or each compaction would cost them another grace period.
+std::optional<WallTime> age_to_keep(const Version& version, const Compaction& compaction) {
+    if (compaction.output_level == compaction.level) return std::nullopt;
+    const auto deeper = std::span(version.levels).subspan(compaction.output_level + 1);
+    if (std::ranges::all_of(deeper, [](const auto& level) { return level.empty(); })) return std::nullopt;
+    std::optional<WallTime> newest;
+    for (const auto* tables : {&compaction.upper, &compaction.lower})
+        for (const TablePtr& table : *tables)
+            if (table->facts().mortal != 0) newest = std::max(newest.value_or(WallTime{0}), table->facts().made);
+    return newest;
+}
+
 }  // namespace
 
 Maintenance::Maintenance(State& state, std::unique_ptr<Manifest> manifest)
@@ -159,6 +172,7 @@ void Maintenance::start_compaction(WallTime now) {
         plan.tables = found->upper;
         plan.level = found->lower;
         plan.output_level = found->output_level;
+        plan.made = age_to_keep(*state_.version, *found);
         compaction_->rewrite = std::make_unique<Rewrite>(state_.context, std::move(plan));
     }
     compaction_->compaction = std::move(found);

@@ -148,7 +148,7 @@ Result<void> Rewrite::write(const EntryKey& key, View entry, Lasting lasting) {
 }
 
 Result<void> Rewrite::end_file() {
-    auto parts = builder_->finish(plan_.moment.as_of, plan_.now);
+    auto parts = builder_->finish(plan_.moment.as_of, plan_.made.value_or(plan_.now));
     sync_failed_ = builder_->sync_failed();
     builder_.reset();
     if (!parts) return parts.error();

@@ -28,6 +28,7 @@ struct RewritePlan {
     Moment moment;      ///< when it was planned: whom to ask before anything is forgotten
     PurgePermits permits;  ///< those that count
     WallTime now;
+    std::optional<WallTime> made;  ///< The time to record in the output files, if it is not `now`.
     std::string prefix;  ///< where the files go: "" or a directory with '/'
 };
 

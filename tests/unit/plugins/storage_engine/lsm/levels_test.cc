@@ -112,13 +112,14 @@ protected:
 
 TEST_F(DrainedLevels, TombstonesReachTheirValuesInSmallCompactions) {
     remove_every(50);
-    for (const std::int64_t now : {10, 20}) EXPECT_LT(purge(WallTime{now}), bytes(last_level()) / 4);
+    for (const std::int64_t now : {10, 20, 30}) EXPECT_LT(purge(WallTime{now}), bytes(last_level()) / 4);
     expect_purged(50);
 }
 
 TEST_F(DrainedLevels, AFewTombstonesWaitADayBeforeTheyCauseARewrite) {
     remove_every(5'000);
-    for (const std::int64_t now : {10, 20}) EXPECT_LT(purge(WallTime{now}), 2'000);
+    for (const std::int64_t now : {10, 20, 30}) purge(WallTime{now});
+    EXPECT_GT(bytes(last_level() - 1), 0) << "the tombstones are waiting above their values";
     purge(WallTime{0} + seconds(25 * 3600));
     expect_purged(5'000);
 }
