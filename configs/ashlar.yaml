@@ -444,7 +444,8 @@ storage_engine:
     l0_compact_tables: 4
     # Number of level-0 SSTables at which writes are rejected as overloaded. (integer; 2 to 512)
     l0_stop_tables: 24
-    # Target size of level 1. (bytes; 64 KiB to 64 GiB)
+    # Capacity of level 1. The levels above the last one are kept smaller, in proportion to the data. (bytes;
+    # 64 KiB to 64 GiB)
     level_base_bytes: 256MiB
     # Size ratio between adjacent levels. A higher ratio means fewer levels to read but more write
     # amplification. (integer; 2 to 32)

@@ -25,6 +25,7 @@ protected:
     static Token claim(std::uint64_t number) { return number << 58; }
     static std::shared_ptr<const Ring> ring() {
         auto out = std::make_shared<Ring>();
+        for (const std::uint64_t node : {1, 2}) out->members.emplace_back().node = NodeId{node};
         for (std::uint64_t i = 0; i < 64; ++i) out->claims.push_back(Claim{claim(i), NodeId{i % 2 + 1}});
         return out;
     }

@@ -26,8 +26,15 @@ public:
     mutable std::map<std::size_t, int> asked;
 };
 
-TEST(Placement, KnowsHowFarTheSameNodesOwn) {
+/// Returns a ring whose members are nodes 1 to 4, without any partitions.
+std::shared_ptr<Ring> ring_of_four() {
     auto ring = std::make_shared<Ring>();
+    for (std::uint64_t node = 1; node <= 4; ++node) ring->members.emplace_back().node = NodeId{node};
+    return ring;
+}
+
+TEST(Placement, KnowsHowFarTheSameNodesOwn) {
+    auto ring = ring_of_four();
     for (std::uint64_t owner : {1, 2, 1, 2, 3, 4, 1, 2})
         ring->claims.push_back(Claim{ring->claims.size() << 61, {owner}});
     Neighbours replicator;
@@ -47,7 +54,7 @@ TEST(Placement, KnowsHowFarTheSameNodesOwn) {
 }
 
 TEST(Placement, KeepsEqualListsOnceAndFindsUnequalPartitions) {
-    auto ring = std::make_shared<Ring>();
+    auto ring = ring_of_four();
     const std::vector<Token> firsts{0, 5, Token{1} << 63, (Token{1} << 63) + 1, ~Token{0} - 1, ~Token{0}};
     for (const Token first : firsts) ring->claims.push_back(Claim{first, {ring->claims.size() % 3 + 1}});
     Neighbours replicator;
@@ -59,7 +66,7 @@ TEST(Placement, KeepsEqualListsOnceAndFindsUnequalPartitions) {
         EXPECT_EQ(placement.walk(ring->range_of(partition).last).nodes, expected.nodes) << partition;
     }
 
-    auto even = std::make_shared<Ring>();
+    auto even = ring_of_four();
     for (std::uint64_t owner : {1, 2, 1, 3}) even->claims.push_back(Claim{even->claims.size() << 62, {owner}});
     Placement shared(even, replicator, {}, {});
     EXPECT_EQ(&shared.walk(0), &shared.walk(Token{1} << 62));
