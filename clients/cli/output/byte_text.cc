@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <ctime>
 
-#include <openssl/evp.h>
 #include <boost/algorithm/hex.hpp>
 
 #include "kit/quoted_name.h"
@@ -14,23 +13,6 @@ namespace {
 
 unsigned byte_of(char c) {
     return static_cast<unsigned char>(c);
-}
-
-/// Length of the valid UTF-8 sequence at the start of `rest`; 0 when there is none.
-std::size_t utf8_length(std::string_view rest) {
-    unsigned lead = byte_of(rest[0]);
-    if (lead < 0x80) return 1;
-    std::size_t length = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2;
-    if (lead < 0xC2 || lead > 0xF4 || rest.size() < length) return 0;
-    std::uint32_t point = lead & (0xFFu >> (length + 1));
-    for (std::size_t i = 1; i < length; ++i) {
-        unsigned next = byte_of(rest[i]);
-        if ((next & 0xC0) != 0x80) return 0;
-        point = (point << 6) | (next & 0x3F);
-    }
-    bool overlong = (length == 3 && point < 0x800) || (length == 4 && point < 0x10000);
-    bool surrogate = point >= 0xD800 && point <= 0xDFFF;
-    return overlong || surrogate || point > 0x10FFFF ? 0 : length;
 }
 
 /// C1 controls steer some terminals as escape sequences do, and bidirectional controls reorder the rest of the line.
@@ -51,33 +33,6 @@ std::optional<std::string> from_hex(std::string_view text) {
     return out;
 }
 
-std::string to_base64(std::string_view bytes) {
-    std::string out((bytes.size() + 2) / 3 * 4, '\0');  // OpenSSL also overwrites the string's terminating zero
-    EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()), reinterpret_cast<const unsigned char*>(bytes.data()),
-                    static_cast<int>(bytes.size()));
-    return out;
-}
-
-std::optional<std::string> from_base64(std::string_view text) {
-    const std::string ended(text);  // OpenSSL looks at the byte after a blank or empty text
-    if (text.size() % 4 != 0) return std::nullopt;
-    std::string out(text.size() / 4 * 3, '\0');
-    EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()), reinterpret_cast<const unsigned char*>(ended.data()),
-                    static_cast<int>(text.size()));
-    out.resize(out.size() - (text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0));
-    // OpenSSL accepts blanks and stray bits. Encoding again rejects those along with all invalid text.
-    return to_base64(out) == text ? std::optional(std::move(out)) : std::nullopt;
-}
-
-bool is_utf8(std::string_view bytes) {
-    while (!bytes.empty()) {
-        std::size_t length = utf8_length(bytes);
-        if (length == 0) return false;
-        bytes.remove_prefix(length);
-    }
-    return true;
-}
-
 std::string_view trimmed(std::string_view text) {
     constexpr std::string_view blanks = " \t\r\n";
     const auto first = text.find_first_not_of(blanks);
@@ -88,7 +43,7 @@ std::string escape(std::string_view bytes) {
     std::string out;
     out.reserve(bytes.size());
     while (!bytes.empty()) {
-        std::size_t length = utf8_length(bytes);
+        std::size_t length = kit::utf8_length(bytes);
         std::string_view sign = bytes.substr(0, length == 0 ? 1 : length);
         bytes.remove_prefix(sign.size());
         if (sign == "\\") {

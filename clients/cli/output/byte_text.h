@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kit/byte_encoding.h"
 #include "kit/text.h"
 
 #include "kit/quoted_word.h"
@@ -18,12 +19,9 @@ namespace ashlar::cli {
 /// Both cases; an odd number of digits or any other sign: nothing.
 std::optional<std::string> from_hex(std::string_view text);
 
-/// RFC 4648 section 4, with padding.
-std::string to_base64(std::string_view bytes);
-std::optional<std::string> from_base64(std::string_view text);
-
-/// RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF.
-bool is_utf8(std::string_view bytes);
+using kit::from_base64;
+using kit::is_utf8;
+using kit::to_base64;
 
 /// One line for a person or a line-wise tool: valid UTF-8 as it is; control signs, backslash and other bytes as
 /// \n \t \\ \xNN. The result is unambiguous, and harmless to a terminal.
