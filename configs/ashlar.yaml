@@ -65,6 +65,9 @@ listen:
   # List of additional host names under which browsers may open the console, such as the name of a proxy. IP
   # addresses, localhost and the names of the node and its machine are always accepted. (text)
   http_names: ""
+  # Address and port for the HTTP API, by convention port 7316. Its clients need a token from `ashlar token
+  # create`. An empty value disables the API. (text)
+  # api: ""
   # Address (host:port) at which clients on other machines reach listen.clients. If empty, the node advertises
   # listen.clients; if that is a wildcard address (0.0.0.0 or [::]), it advertises the local address that has
   # a route to cluster.seeds. (text)

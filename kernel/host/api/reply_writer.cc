@@ -52,14 +52,6 @@ port::Failure too_large(std::size_t bytes, View advice) {
     return out;
 }
 
-/// Returns the result under which the metrics count a reply. For a batch, that is the error of its first failed item.
-RequestResult result_of_all(const port::Reply& reply) {
-    if (reply.call == port::Call::scan) return result_ok;
-    for (const port::ReplyItem& item : reply.items)
-        if (item.failure != nullptr) return result_of(item.failure->error.code);
-    return result_ok;
-}
-
 }  // namespace
 
 /// If the call came from an Asker, such as the console, delivers the answer to it and returns true.

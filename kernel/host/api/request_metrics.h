@@ -23,6 +23,13 @@ inline constexpr RequestResult result_disconnected = static_cast<RequestResult>(
 constexpr RequestResult result_of(Code code) {
     return static_cast<RequestResult>(code);
 }
+/// Returns the result under which the metrics count a reply. For a batch, that is the error of its first failed item.
+inline RequestResult result_of_all(const port::Reply& reply) {
+    if (reply.call == port::Call::scan) return result_ok;
+    for (const port::ReplyItem& item : reply.items)
+        if (item.failure != nullptr) return result_of(item.failure->error.code);
+    return result_ok;
+}
 /// The results that are the store's fault rather than the client's.
 inline constexpr std::array store_failures{
     result_of(Code::unavailable), result_of(Code::timed_out), result_of(Code::overloaded), result_of(Code::no_space),

@@ -80,6 +80,9 @@ constexpr std::array listen{
     SettingSpec{"http_names", text, "", 0, 0, nullptr,
                 "List of additional host names under which browsers may open the console, such as the name of a proxy. "
                 "IP addresses, localhost and the names of the node and its machine are always accepted."},
+    SettingSpec{"api", text, "", 0, 0, nullptr,
+                "Address and port for the HTTP API, by convention port 7316. Its clients need a token from `ashlar "
+                "token create`. An empty value disables the API."},
     SettingSpec{"advertise", text, "", 0, 0, nullptr,
                 "Address (host:port) at which clients on other machines reach listen.clients. If empty, the node "
                 "advertises listen.clients; if that is a wildcard address (0.0.0.0 or [::]), it advertises the local "

@@ -1,11 +1,11 @@
 // The event loop. In each iteration, called a turn, it waits for events and runs the handlers that are ready.
 //
 // The reactor watches the sockets that carry requests with its own epoll, which needs one registration per socket,
-// whereas Asio needs a system call for each wait. Asio handles timers, signals, new connections, HTTP and ZeroMQ
-// (decision 43). A turn ends after a bounded number of handlers or requests, so that replies are sent even under
-// constant load. now() reads the clocks at most once per turn. Work that is done once per turn, such as a group commit,
-// is registered with at_turn_end() and runs in the order of registration. Only the thread that calls run() may use the
-// class, except that any thread may call wake().
+// whereas Asio needs a system call for each wait. Asio handles timers, signals, new connections and ZeroMQ (decision
+// 43). A turn ends after a bounded number of handlers or requests, so that replies are sent even under constant load.
+// now() reads the clocks at most once per turn. Work that is done once per turn, such as a group commit, is registered
+// with at_turn_end() and runs in the order of registration. Only the thread that calls run() may use the class, except
+// that any thread may call wake().
 #pragma once
 
 #include <sys/epoll.h>

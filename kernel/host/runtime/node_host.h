@@ -48,6 +48,8 @@ public:
     const std::string& clients_at() const { return clients_at_; }
     NodeLoop& loop() { return loop_; }
     PendingCalls& calls() { return calls_; }
+    /// The budget limits.buffer_bytes, which all ports for applications share.
+    BufferBudget& buffers() { return budget_; }
     const PeerTransports& transports() const { return transports_; }
 
 private:

@@ -22,13 +22,19 @@ std::size_t number(const Config& config, const char* setting) {
     return static_cast<std::size_t>(config.section("limits").integer(setting));
 }
 
+/// Returns the number of ports that each accept up to limits.connections connections.
+std::size_t client_ports(const Config& config) {
+    return config.section("listen").text("api").empty() ? 1 : 2;
+}
+
 }  // namespace
 
 std::size_t descriptors_needed(const Config& config, bool clustered) {
     // Other nodes connect to two ports, and this node opens connections to them.
     const std::size_t peers = clustered ? (for_accepted + for_dialled) * number(config, "peer_connections") : 0;
     const auto io = 2 * static_cast<std::size_t>(config.section("threads").integer("io"));
-    return own + io + number(config, "connections") + number(config, "admin_connections") + peers + files_wanted;
+    const std::size_t clients = client_ports(config) * number(config, "connections");
+    return own + io + clients + number(config, "admin_connections") + peers + files_wanted;
 }
 
 DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clustered) {
@@ -53,7 +59,9 @@ DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clust
         peers = for_accepted * accepted + std::max(accepted, for_dialled * std::min(accepted, founders));
     }
     const std::size_t clients = std::min(left / 2, left - std::min(left, peers + left / 16 * 2));
-    const std::size_t taken = peers + lower("connections", clients) + lower("admin_connections", left / 16);
+    const std::size_t ports = client_ports(config);
+    const std::size_t taken =
+        peers + ports * lower("connections", clients / ports) + lower("admin_connections", left / 16);
     const std::size_t files = std::max<std::size_t>(left > taken ? left - taken : 0, 8);
     return {files, kit::text("the open file limit is ", limit, ", but ", needed, " descriptors are needed for ",
                              number(config, "connections"), " client connections and ", files,

@@ -25,6 +25,7 @@ struct Setup {
     ListenAddress peers{};
     ListenAddress background{};
     std::optional<ListenAddress> http{};    ///< Unset if listen.http is empty, which disables HTTP.
+    std::optional<ListenAddress> api{};     ///< Unset if listen.api is empty, which disables the HTTP API.
     std::vector<std::string> http_names{};  ///< The parsed listen.http_names.
     std::vector<std::string> seeds{};       ///< The parsed cluster.seeds.
     bool clustered = false;    ///< Whether there may be other nodes, so that `peers` and `background` are opened.
@@ -37,7 +38,7 @@ struct Setup {
     /// Whether other machines can reach at least one port without encryption and authentication.
     bool is_open_to_others() const {
         if (config.section("security").text("mode") == "required") return false;
-        return !clients.loopback || !admin.loopback || (http && !http->loopback) ||
+        return !clients.loopback || !admin.loopback || (http && !http->loopback) || (api && !api->loopback) ||
                (clustered && !(peers.loopback && background.loopback));
     }
 };

@@ -119,6 +119,7 @@ void judge_ports(const Setup& setup, SetupCheck& judge) {
                                                                     {"listen.peers", &setup.peers},
                                                                     {"listen.background", &setup.background}};
     if (setup.http && !setup.http_is_default()) ports.emplace_back("listen.http", &*setup.http);
+    if (setup.api) ports.emplace_back("listen.api", &*setup.api);
     for (std::size_t i = 1; i < ports.size(); ++i)
         for (std::size_t before = 0; before < i; ++before)
             judge.need(!collide(*ports[i].second, *ports[before].second), ports[i].first,
@@ -158,6 +159,7 @@ void judge_values(Setup& setup, SetupCheck& judge) {
     judge_address(config, "admin", setup.admin, judge);
     const Settings& listen = config.section("listen");
     if (!listen.text("http").empty()) judge_address(config, "http", setup.http.emplace(), judge);
+    if (!listen.text("api").empty()) judge_address(config, "api", setup.api.emplace(), judge);
     setup.http_names = split_list(listen.text("http_names"));
     if (!listen.text("advertise").empty()) {
         auto advertised = listen.text("advertise").rfind(':');

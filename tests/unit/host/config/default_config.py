@@ -18,7 +18,7 @@ ashlard, built, configs = (pathlib.Path(argument) for argument in sys.argv[1:4])
 environment = {name: text for name, text in os.environ.items() if not name.startswith("ASHLAR")}
 
 # A value in the file would replace what the container image or the node's memory limit chooses for these.
-ADAPTED = ("clients", "admin", "http", "peers", "background", "insecure_without_tls",
+ADAPTED = ("clients", "admin", "http", "api", "peers", "background", "insecure_without_tls",
            "scan_bytes", "buffer_bytes", "memtable_bytes", "block_cache_bytes", "capacity_bytes")
 NOTE = "# Addresses and memory sizes are commented out so that they can adapt to the container image and the memory limit.\n"
 
