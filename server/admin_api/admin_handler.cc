@@ -17,17 +17,17 @@ bool AdminHandler::take(host::Connection& from, View payload) {
         return true;
     }
     const host::ReplyTo to{head->format, head->number, method->name};
-    Taken taken = method->take(to, payload, {info_, from.user()});
-    if (taken.read == host::ReadOutcome::malformed) return false;
-    if (taken.read == host::ReadOutcome::too_many)
-        taken.verdict = fail(Code::invalid_request,
-                             kit::text("the request contains a list of more than ", host::container_max, " items"));
-    if (!taken.verdict) return refuse_call(from, payload, taken.verdict.error());
-    if (!taken.for_node) {
-        from.answer_now([&](Bytes& out) { out += taken.reply; });
+    CallOutcome outcome = method->handle_call(to, payload, {info_, from.user()});
+    if (outcome.read == host::ReadOutcome::malformed) return false;
+    if (outcome.read == host::ReadOutcome::too_many)
+        outcome.verdict = fail(Code::invalid_request,
+                               kit::text("the request contains a list of more than ", host::container_max, " items"));
+    if (!outcome.verdict) return refuse_call(from, payload, outcome.verdict.error());
+    if (!outcome.for_node) {
+        from.answer_now([&](Bytes& out) { out += outcome.reply; });
         return true;
     }
-    const port::AdminRequest request{std::move(*taken.for_node), sink_.now().steady + taken.time,
+    const port::AdminRequest request{std::move(*outcome.for_node), sink_.now().steady + outcome.time,
                                      calls_.open(from, to, *method), from.user()};
     sink_.step(&request);
     return true;

@@ -18,7 +18,7 @@ struct Asking {
 };
 
 /// The result of decoding a call: an error, a finished reply, or a call for the node.
-struct Taken {
+struct CallOutcome {
     host::ReadOutcome read = host::ReadOutcome::fine;
     Result<void> verdict{};
     Bytes reply{};  ///< A complete reply frame.
@@ -31,7 +31,7 @@ public:
     explicit constexpr AdminMethod(View called) : name(called) {}
     const View name;
     /// Decodes and handles a call. `payload` is the whole message.
-    virtual Taken take(const host::ReplyTo& to, View payload, const Asking& asking) const = 0;
+    virtual CallOutcome handle_call(const host::ReplyTo& to, View payload, const Asking& asking) const = 0;
     void tell(const host::ReplyTo&, const port::AdminAnswer&, Bytes&) const override {}
 
 protected:

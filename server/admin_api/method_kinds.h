@@ -68,9 +68,9 @@ public:
                            std::type_identity_t<Act> act)
         : AdminMethod(called), right_(right), what_(what), act_(act) {}
 
-    Taken take(const host::ReplyTo& to, View payload, const Asking& asking) const override {
+    CallOutcome handle_call(const host::ReplyTo& to, View payload, const Asking& asking) const override {
         Arguments<Request> asked;
-        Taken out{host::read_args(to.format, payload, asked)};
+        CallOutcome out{host::read_args(to.format, payload, asked)};
         if (out.read != host::ReadOutcome::fine) return out;
         Success<Response> success;
         out.verdict = asking.node.admit(asking.user, {right_, std::string(what_)});
@@ -96,9 +96,9 @@ public:
                           Duration usual = seconds(10))
         : AdminMethod(called), call_(call), fill_(fill), usual_(usual) {}
 
-    Taken take(const host::ReplyTo& to, View payload, const Asking&) const override {
+    CallOutcome handle_call(const host::ReplyTo& to, View payload, const Asking&) const override {
         Arguments<Request> asked;
-        Taken out{host::read_args(to.format, payload, asked)};
+        CallOutcome out{host::read_args(to.format, payload, asked)};
         if (out.read != host::ReadOutcome::fine) return out;
         out.time = usual_;
         if constexpr (requires { asked.request.timeout_ms; }) {

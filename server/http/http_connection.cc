@@ -82,7 +82,7 @@ void HttpConnection::handshake_ended(std::unique_ptr<host::TlsSession> session) 
 }
 
 void HttpConnection::tell(View what) {
-    if (server_.security() != nullptr) server_.security()->tell(from_, "http", what);
+    if (server_.security() != nullptr) server_.security()->log_connection_warning(from_, "http", what);
 }
 
 void HttpConnection::decrypt_input(View received) {

@@ -65,7 +65,7 @@ void RecordWrites::propose(const port::Turn& turn, const port::Request& request,
         if (table == state.tables.end() || table->promoted) return {};
         const kit::TableSettings before = *table;
         (change.second ? table->promoted : table->mirror_target) = true;
-        return request::settle_mirror_role(before, state.epoch(), *table);
+        return request::update_mirror_role(before, state.epoch(), *table);
     };
     // Allow the metadata change half of the remaining time, and leave the other half for the write itself.
     const Instant deadline = turn.now.steady + Duration{(request.deadline - turn.now.steady).us / 2};

@@ -34,7 +34,7 @@ bool Cluster::may_die() const {
     const ledger::Agreed* agreed = newest();
     if (!persistent_ || away_ || !machine.up() || machine.stopping() || agreed == nullptr) return false;
     const auto is_so_far = [&](const port::RingSpan& span) { return span.stage == storm_.death_stage; };
-    if (storm_.death_stage != port::MoveStage::settled && std::ranges::none_of(agreed->move.spans, is_so_far))
+    if (storm_.death_stage != port::MoveStage::stable && std::ranges::none_of(agreed->move.spans, is_so_far))
         return false;
     if (!has(*agreed, machine.node_id())) return false;
     if (unlucky_ >= storm_.nodes) return true;

@@ -19,11 +19,11 @@ OwnedOrder FeedCopy::next_call() const {
     return order;
 }
 
-std::string FeedCopy::take(const OwnedAnswer& answer, const Call& call, FeedCounts& counts) {
-    if (answer.kind == OwnedAnswer::Kind::failure) return take_failure(answer);
+std::string FeedCopy::apply_answer(const OwnedAnswer& answer, const Call& call, FeedCounts& counts) {
+    if (answer.kind == OwnedAnswer::Kind::failure) return check_failure(answer);
     if (answer.kind != OwnedAnswer::Kind::reply) return {};
     const bool is_first = !place_;
-    const std::string problem = take_page(answer, counts);
+    const std::string problem = apply_page(answer, counts);
     return problem.empty() ? check_caught_up(answer, call, is_first) : problem;
 }
 
@@ -50,7 +50,7 @@ std::string FeedCopy::check_caught_up(const OwnedAnswer& page, const Call& call,
     return {};
 }
 
-std::string FeedCopy::take_page(const OwnedAnswer& page, FeedCounts& counts) {
+std::string FeedCopy::apply_page(const OwnedAnswer& page, FeedCounts& counts) {
     const port::Followed& followed = page.followed;
     if (!page.table) return "a page came from a table that does not exist";
     if (place_ && place_->table != page.table->id) return "the position of a dropped table was accepted";
@@ -91,7 +91,7 @@ std::string FeedCopy::take_page(const OwnedAnswer& page, FeedCounts& counts) {
 }
 
 /// Checks that an error that clients do not retry is justified. A node with outdated metadata must not return one.
-std::string FeedCopy::take_failure(const OwnedAnswer& answer) {
+std::string FeedCopy::check_failure(const OwnedAnswer& answer) {
     const Error& error = answer.failure.error;
     const bool is_current = !place_ || answer.epoch >= place_->epoch;
     bool is_justified = false;

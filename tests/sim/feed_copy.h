@@ -38,7 +38,7 @@ public:
     OwnedOrder next_call() const;
     /// Applies the response to next_call(). Returns a description of the guarantee that it violates, or an empty
     /// string. If the table was dropped and created again, the copy is emptied.
-    std::string take(const OwnedAnswer& answer, const Call& call, FeedCounts& counts);
+    std::string apply_answer(const OwnedAnswer& answer, const Call& call, FeedCounts& counts);
     /// Goes back to the feed position of `earlier`, but keeps the keys that were received since then.
     void rewind(const FeedCopy& earlier);
     /// Splits the token range. This object keeps the first half, and the returned follower continues with the second.
@@ -64,9 +64,9 @@ private:
         std::uint64_t bridged = 0;  ///< The sum of the ends of the log gaps passed so far, to detect a new gap.
     };
 
-    std::string take_page(const OwnedAnswer& page, FeedCounts& counts);
+    std::string apply_page(const OwnedAnswer& page, FeedCounts& counts);
     std::string check_caught_up(const OwnedAnswer& page, const Call& call, bool is_first);
-    std::string take_failure(const OwnedAnswer& answer);
+    std::string check_failure(const OwnedAnswer& answer);
     void narrow(std::int32_t share);
 
     Subscription subscription_;

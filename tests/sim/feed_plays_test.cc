@@ -309,7 +309,7 @@ KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {
     SerialStage stage({.has_feed = true}, planted, is_verbose());
     stage.write({0, everybody}, {1});
     stage.write({0, {}}, {2});
-    stage.take_snapshot({1, {2}});
+    stage.read_snapshot({1, {2}});
     stage.get({1, {2}});
     return stage.end();
 }

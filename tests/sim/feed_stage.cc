@@ -139,7 +139,7 @@ OwnedAnswer FeedStage::call(FeedCopy& follower, std::size_t place, Duration wait
     const OwnedAnswer page = ask(at(place), order);
     trace_.note(agenda_.now(), "STAGE a follower is given ", page.items.size(), " keys",
                 page.followed.snapshot_begins ? " and a snapshot " : " ", page.failure.error.detail);
-    note_anomaly(follower.take(page, {began, agenda_.now(), acknowledged_}, counts_));
+    note_anomaly(follower.apply_answer(page, {began, agenda_.now(), acknowledged_}, counts_));
     return page;
 }
 

@@ -66,11 +66,11 @@ void Follower::call() {
     }
     const bool waits = order.following.wait.us != 0;
     machine_->send(std::move(order), [this, waits, began = context_.agenda.now()](const OwnedAnswer& answer) {
-        take(answer, began, waits);
+        handle_answer(answer, began, waits);
     });
 }
 
-void Follower::take(const OwnedAnswer& answer, Instant began, bool waits) {
+void Follower::handle_answer(const OwnedAnswer& answer, Instant began, bool waits) {
     if (is_stopped_ || context_.phase == FeedContext::Phase::stopped) return;
     const Instant now = context_.agenda.now();
     const bool is_page = answer.kind == OwnedAnswer::Kind::reply;
@@ -85,7 +85,7 @@ void Follower::take(const OwnedAnswer& answer, Instant began, bool waits) {
     // Only a call that does not wait must return all acknowledged writes, because notifications may still be in flight.
     FeedCopy::Call call{began, now, {}};
     if (!waits) call.writes = context_.acknowledged;
-    if (problem.empty()) problem = copy_.take(answer, call, context_.counts);
+    if (problem.empty()) problem = copy_.apply_answer(answer, call, context_.counts);
     if (!problem.empty()) return context_.complain(kit::text(describe(), ": ", problem));
 
     for (const OwnedAnswer::One& item : answer.items) {

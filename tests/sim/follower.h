@@ -43,7 +43,7 @@ public:
 private:
     bool happens(std::uint64_t rate);
     void choose_machine();
-    void take(const OwnedAnswer& answer, Instant began, bool waits);
+    void handle_answer(const OwnedAnswer& answer, Instant began, bool waits);
     void misbehave();
     void try_bad_position();
     void call_within(Duration most);

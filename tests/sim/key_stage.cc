@@ -176,7 +176,7 @@ KeyStage::Move KeyStage::move_at(const Machine& machine) const {
     for (const port::RingSpan& span : machine.move().spans) {
         if (span.first > stored_as_.token) break;
         out = span.layout == machine.move().former.size() ? Move::arrived
-              : span.stage == port::MoveStage::settled    ? Move::planned
+              : span.stage == port::MoveStage::stable     ? Move::planned
               : span.stage == port::MoveStage::joint      ? Move::joint
                                                           : Move::switched;
     }

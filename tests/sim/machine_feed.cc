@@ -25,14 +25,14 @@ void pretend_read(feed::Position& position, NodeId node) {
 Result<void> Machine::take_feed_files(const ledger::State& before, bool is_data_kept) {
     if (!recipe_.has_feed_files) return {};
     feed_files_ = std::make_unique<feed::LogFiles>(*ledger_disk_);
-    if (recipe_.sabotage != Sabotage::seal_outlives_start) return feed_files_->take(before, is_data_kept);
+    if (recipe_.sabotage != Sabotage::seal_outlives_start) return feed_files_->recover(before, is_data_kept);
     if (before.clean) {
         bent_feed_.seal = disk_->contents("node/" + seal_path);
         bent_feed_.sealed_by = before;
     } else if (auto file = ledger_disk_->create(seal_path)) {
         (void)(*file)->append(bent_feed_.seal);
     }
-    return feed_files_->take(bent_feed_.sealed_by, is_data_kept);
+    return feed_files_->recover(bent_feed_.sealed_by, is_data_kept);
 }
 
 bool Machine::bend_feed_call(const OwnedOrder& order, const Answered& answered) {

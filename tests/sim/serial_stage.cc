@@ -104,7 +104,7 @@ bool SerialStage::read(const Via& via) {
     return true;
 }
 
-void SerialStage::take_snapshot(const Via& via) {
+void SerialStage::read_snapshot(const Via& via) {
     OwnedOrder order;
     order.call = port::Call::changes;
     for (int pages = 0; pages < 10; ++pages) {

@@ -35,7 +35,7 @@ public:
     /// Reads a key in another partition.
     void get_another(const Via& via);
     /// Reads a snapshot from the change feed, and records the delivered value of the key as a read.
-    void take_snapshot(const Via& via);
+    void read_snapshot(const Via& via);
     void write(const Via& via, const Write& write);
     /// Sends the write marked as a retry, and returns its first attempt, which arrive() can deliver later.
     OwnedOrder repeat(const Via& via, const Write& write);

@@ -73,8 +73,8 @@ struct Storm {
 
     // Who is lost for good.
     Duration death_within{0};  ///< by then the unlucky machine dies, and never starts again; 0: none does
-    /// While partitions are that far; settled: at any moment.
-    port::MoveStage death_stage = port::MoveStage::settled;
+    /// While partitions are that far; stable: at any moment.
+    port::MoveStage death_stage = port::MoveStage::stable;
     bool blackout = false;           ///< then all lose their power at once
     bool other_settings = false;     ///< newcomers would make another first ring
     bool alters = false;             ///< an operator gives a table other replicas now and then

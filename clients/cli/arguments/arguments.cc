@@ -50,7 +50,7 @@ CLI::Option* bound(CLI::App& app, const Option& option, std::optional<bool>* tar
         option.about);
 }
 
-CLI::Option* bound(CLI::App& app, const Option& option, const Option::Take& take) {
+CLI::Option* bound(CLI::App& app, const Option& option, const Option::Setter& take) {
     const std::string name = option.names.substr(option.names.rfind(',') + 1);  // If there is no comma, npos + 1 is 0.
     const auto taken = [name, &take](const std::string& typed) {
         if (const std::string wrong = take(typed); !wrong.empty()) throw CLI::ValidationError(name, wrong);

@@ -102,14 +102,14 @@ int Grammar::complete(const std::vector<std::string>& typed, Output& out) {
     if (wanted != Offers::tables && wanted != Offers::plugins) return 0;
 
     if (const char* usual = std::getenv("ASHLAR_ADMIN"); usual != nullptr) common_.admin = usual;
-    const auto take = [&before](const std::string& flag, std::string& target) {
+    const auto read_flag_value = [&before](const std::string& flag, std::string& target) {
         for (std::size_t i = 0; i < before.size(); ++i) {
             if (before[i].starts_with(flag + "=")) target = before[i].substr(flag.size() + 1);
             if (before[i] == flag && i + 1 < before.size()) target = before[i + 1];
         }
     };
-    take("--admin", common_.admin);
-    take("--tls-dir", common_.keys);
+    read_flag_value("--admin", common_.admin);
+    read_flag_value("--tls-dir", common_.keys);
     read_tls_variables();
     print(named_by_node(wanted, common_), word, out);
     return 0;

@@ -34,21 +34,21 @@ Option& Verb::parsed(std::string names, Parse parse, std::string description) {
     return option(std::move(names), &typed, std::move(description));
 }
 
-Option::Take Verb::whole_number(std::function<void(std::int64_t)> take, std::int64_t first, std::int64_t last) {
-    return [take = std::move(take), first, last](const std::string& typed) {
+Option::Setter Verb::whole_number(std::function<void(std::int64_t)> store, std::int64_t first, std::int64_t last) {
+    return [store = std::move(store), first, last](const std::string& typed) {
         const auto value = parse_number(typed, first, last);
         if (!value) return no_number(typed, first, last);
-        take(*value);
+        store(*value);
         return std::string();
     };
 }
 
-Option::Take Verb::byte_count(std::function<void(std::int64_t)> take) {
-    return [take = std::move(take)](const std::string& typed) {
+Option::Setter Verb::byte_count(std::function<void(std::int64_t)> store) {
+    return [store = std::move(store)](const std::string& typed) {
         const auto value = parse_bytes(typed);
         if (!value || *value == 0)
             return typed + " is not a valid size: expected at least 1 byte, such as 500, 64k or 4M";
-        take(*value);
+        store(*value);
         return std::string();
     };
 }

@@ -25,9 +25,9 @@ enum class Offers : std::uint8_t { nothing, files, tables, plugins, listed };
 
 struct Option {
     /// Stores the text that the user gave for an option. Returns an error message, or an empty string on success.
-    using Take = std::function<std::string(const std::string& typed)>;
+    using Setter = std::function<std::string(const std::string& typed)>;
     using Target = std::variant<std::string*, std::optional<std::string>*, std::vector<std::string>*, bool*,
-                                std::optional<bool>*, Take>;
+                                std::optional<bool>*, Setter>;
 
     Option& required() { return set(is_required, true); }
     /// Lets the option be repeated, and processes each occurrence in command-line order.
@@ -91,19 +91,19 @@ struct Verb {
     template <class Number>
     Option& number(std::string names, Number& target, std::string description, std::int64_t first = 0,
                    std::int64_t last = std::numeric_limits<std::int64_t>::max()) {
-        const auto take = whole_number([&target](std::int64_t value) { target = value; }, first, last);
-        Option& out = option(std::move(names), take, std::move(description)).called("INT");
+        const auto setter = whole_number([&target](std::int64_t value) { target = value; }, first, last);
+        Option& out = option(std::move(names), setter, std::move(description)).called("INT");
         if constexpr (std::is_integral_v<Number>) out.usual = std::to_string(target);
         return out;
     }
     /// Adds an option for a size, such as 64k.
     template <class Number>
     Option& size(std::string names, Number& target, std::string description) {
-        const auto take = byte_count([&target](std::int64_t value) { target = static_cast<Number>(value); });
-        return option(std::move(names), take, std::move(description)).called("SIZE");
+        const auto setter = byte_count([&target](std::int64_t value) { target = static_cast<Number>(value); });
+        return option(std::move(names), setter, std::move(description)).called("SIZE");
     }
-    static Option::Take whole_number(std::function<void(std::int64_t)> take, std::int64_t first, std::int64_t last);
-    static Option::Take byte_count(std::function<void(std::int64_t)> take);
+    static Option::Setter whole_number(std::function<void(std::int64_t)> store, std::int64_t first, std::int64_t last);
+    static Option::Setter byte_count(std::function<void(std::int64_t)> store);
 
     // The following functions add options that many verbs share.
 

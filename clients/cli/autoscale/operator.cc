@@ -64,7 +64,7 @@ Result<Seen> see(Session& session, const thrift::CapacityRules& rules) {
                 std::min(ring->epoch, status->epoch)};
 }
 
-Operator::Operator(const Wanted& wanted, Session& session, Say log_line, Return give_back)
+Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, Return give_back)
     : wanted_(wanted),
       session_(session),
       log_(std::move(log_line)),

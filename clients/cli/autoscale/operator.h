@@ -32,12 +32,12 @@ Result<Seen> see(Session& session, const thrift::CapacityRules& rules);
 
 class Operator {
 public:
-    using Say = std::function<void(const std::string& sentence)>;
+    using LogWriter = std::function<void(const std::string& sentence)>;
     using Return = std::function<void(const std::string& node)>;
 
     /// `log_line` receives each message once. `give_back` is called for each node that has left. If it is null, the
     /// remove command is run instead, or else the log says that the machine can be stopped.
-    Operator(const Wanted& wanted, Session& session, Say log_line, Return give_back = nullptr);
+    Operator(const Wanted& wanted, Session& session, LogWriter log_line, Return give_back = nullptr);
 
     /// Polls the cluster once and carries out the steps that are due. Returns the cluster's state, if a node answered.
     std::optional<Seen> look();
@@ -55,7 +55,7 @@ private:
 
     const Wanted& wanted_;
     Session& session_;
-    Say log_;
+    LogWriter log_;
     Return give_back_;
     Autoscale next_;
     WholeMachines machines_;  ///< The cluster at the last poll.

@@ -88,14 +88,14 @@ Result<std::unique_ptr<StoredFile>> CommandStore::write(const std::string& name)
     return std::unique_ptr<StoredFile>(std::make_unique<FileToCommand>(std::move(*child), name));
 }
 
-Result<Done> CommandStore::read(const std::string& name, const Take& take) {
+Result<Done> CommandStore::read(const std::string& name, const ChunkHandler& on_chunk) {
     if (place_.read.empty()) return misused("reading " + name + " requires --from-command");
     auto child = run_shell(place_.read, name, Child::Pipes::out);
     if (!child) return child.failure();
     while (child->readable()) {
         const std::string piece = child->read(pipe_piece_bytes);
         if (piece.empty()) break;
-        if (auto taken = take(piece); !taken) return taken;
+        if (auto handled = on_chunk(piece); !handled) return handled;
     }
     if (child->finish()) return Done{};
     Failure why = ended("--from-command", name, *child);

@@ -18,7 +18,7 @@ public:
 
     Result<std::optional<std::vector<StoredName>>> names() override;
     Result<std::unique_ptr<StoredFile>> write(const std::string& name) override;
-    Result<Done> read(const std::string& name, const Take& take) override;
+    Result<Done> read(const std::string& name, const ChunkHandler& on_chunk) override;
     bool can_read() const override { return !place_.read.empty(); }
     bool can_remove() const override { return !place_.remove.empty(); }
     Result<Done> remove(const std::string& name) override;

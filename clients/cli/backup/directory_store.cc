@@ -68,7 +68,7 @@ Result<std::unique_ptr<StoredFile>> DirectoryStore::write(const std::string& nam
     return std::unique_ptr<StoredFile>(std::make_unique<FileInDirectory>(std::move(*file)));
 }
 
-Result<Done> DirectoryStore::read(const std::string& name, const Take& take) {
+Result<Done> DirectoryStore::read(const std::string& name, const ChunkHandler& on_chunk) {
     const std::string path = path_ + "/" + name;
     const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0) {
@@ -83,7 +83,7 @@ Result<Done> DirectoryStore::read(const std::string& name, const Take& take) {
         if (count < 0 && errno == EINTR) continue;
         if (count < 0) done = trouble("read", path, errno);
         if (count <= 0) break;
-        done = take(std::string_view(buffer).substr(0, static_cast<std::size_t>(count)));
+        done = on_chunk(std::string_view(buffer).substr(0, static_cast<std::size_t>(count)));
     }
     ::close(file);
     return done;

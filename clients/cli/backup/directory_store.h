@@ -11,7 +11,7 @@ public:
 
     Result<std::optional<std::vector<StoredName>>> names() override;
     Result<std::unique_ptr<StoredFile>> write(const std::string& name) override;
-    Result<Done> read(const std::string& name, const Take& take) override;
+    Result<Done> read(const std::string& name, const ChunkHandler& on_chunk) override;
     Result<Done> remove(const std::string& name) override;
     Result<Done> check_room(std::uint64_t bytes) override;
     std::string directory() const override { return path_; }

@@ -15,7 +15,7 @@ constexpr std::chrono::milliseconds first_retry_pause{500};
 
 }  // namespace
 
-FileState read_file(Store& store, const BackupFile& file, const Take& take) {
+FileState read_file(Store& store, const BackupFile& file, const ChunkHandler& on_chunk) {
     using Found = FileState::Found;
     kit::Hasher hash;
     std::uint64_t bytes = 0;
@@ -23,7 +23,7 @@ FileState read_file(Store& store, const BackupFile& file, const Take& take) {
         if (interrupted() != 0) return failed("interrupted");
         hash.add(piece);
         bytes += piece.size();
-        return take(piece);
+        return on_chunk(piece);
     });
     if (!read)
         return {read.failure().exit == Exit::not_found ? Found::missing : Found::unreadable, read.failure().sentence};

@@ -18,8 +18,8 @@ struct FileState {
     bool whole() const { return found == Found::whole; }
 };
 
-/// Reads and checks the whole file in a single attempt, and passes each chunk to `take`.
-FileState read_file(Store& store, const BackupFile& file, const Take& take);
+/// Reads and checks the whole file in a single attempt, and passes each chunk to `on_chunk`.
+FileState read_file(Store& store, const BackupFile& file, const ChunkHandler& on_chunk);
 
 /// Retries `act` with growing pauses, because a transfer may have failed or been cut short. A store in a local
 /// directory gets no retries.

@@ -101,7 +101,7 @@ Result<bool> NodeCheckpoint::is_counting() {
 }
 
 Result<Done> NodeCheckpoint::copy(Link& link, const thrift::CheckpointFile& file,
-                                  const std::function<Result<Done>(std::string_view)>& take) const {
+                                  const std::function<Result<Done>(std::string_view)>& on_chunk) const {
     thrift::ReadCheckpointRequest request;
     request.__set_checkpoint(number_);
     request.__set_file(file.name);
@@ -115,7 +115,7 @@ Result<Done> NodeCheckpoint::copy(Link& link, const thrift::CheckpointFile& file
             return failed("node " + node().name + ": " + file.name + " was truncated or corrupted in transit at byte " +
                           std::to_string(at) + ": check the network and start the backup again");
         at += static_cast<std::int64_t>(piece->content.size());
-        if (auto taken = take(piece->content); !taken) return taken;
+        if (auto handled = on_chunk(piece->content); !handled) return handled;
     }
     return Done{};
 }

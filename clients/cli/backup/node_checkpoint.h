@@ -34,10 +34,10 @@ public:
     Result<Done> keep_alive();
     /// Asks whether the node is still counting its entries. This also keeps the checkpoint alive.
     Result<bool> is_counting();
-    /// Passes the file's content to `take` in chunks. Several threads may call this if each has its own link to the
+    /// Passes the file's content to `on_chunk` in chunks. Several threads may call this if each has its own link to the
     /// node.
     Result<Done> copy(Link& link, const thrift::CheckpointFile& file,
-                      const std::function<Result<Done>(std::string_view)>& take) const;
+                      const std::function<Result<Done>(std::string_view)>& on_chunk) const;
     /// The address at which to open further links to the node.
     Endpoint endpoint() const { return node_->link->where(); }
     /// Removes the checkpoint. With `complete`, the node also records the time as that of its last successful backup.

@@ -30,7 +30,7 @@ struct StoredName {
     std::optional<std::uint64_t> bytes;  ///< The stored size, if known. A storage command may have changed it.
 };
 
-using Take = std::function<Result<Done>(std::string_view)>;
+using ChunkHandler = std::function<Result<Done>(std::string_view)>;
 
 class Store {
 public:
@@ -38,9 +38,9 @@ public:
     /// Lists all files, or returns nothing if there is no --list-command.
     virtual Result<std::optional<std::vector<StoredName>>> names() = 0;
     virtual Result<std::unique_ptr<StoredFile>> write(const std::string& name) = 0;
-    /// Passes the file to `take` in chunks, and stops if `take` fails. Fails with Exit::not_found if the file is
-    /// missing, and with Exit::unreachable if a retry may succeed.
-    virtual Result<Done> read(const std::string& name, const Take& take) = 0;
+    /// Passes the file to `on_chunk` in chunks, and stops if `on_chunk` fails. Fails with Exit::not_found if the file
+    /// is missing, and with Exit::unreachable if a retry may succeed.
+    virtual Result<Done> read(const std::string& name, const ChunkHandler& on_chunk) = 0;
     virtual bool can_read() const { return true; }
     virtual bool can_remove() const { return true; }
     virtual Result<Done> remove(const std::string& name) = 0;

@@ -56,7 +56,7 @@ inline std::string field(int number, std::string_view bytes) {
 }
 
 /// Removes a varint from the front of `bytes`. Returns nothing if it is incomplete or too long.
-inline std::optional<std::uint64_t> take_varint(std::string_view& bytes) {
+inline std::optional<std::uint64_t> read_varint(std::string_view& bytes) {
     std::uint64_t out = 0;
     for (int shift = 0; shift < 64 && !bytes.empty(); shift += 7) {
         const auto byte = static_cast<unsigned char>(bytes.front());
@@ -70,7 +70,7 @@ inline std::optional<std::uint64_t> take_varint(std::string_view& bytes) {
 /// The first length-delimited field with this number. Returns nothing if there is none or the message is malformed.
 inline std::optional<std::string_view> find_field(std::string_view message, std::uint64_t number) {
     while (!message.empty()) {
-        const auto tag = take_varint(message), value = take_varint(message);
+        const auto tag = read_varint(message), value = read_varint(message);
         if (!tag || !value) break;
         if ((*tag & 7) == 0) continue;
         if ((*tag & 7) != 2 || *value > message.size()) break;
@@ -95,16 +95,16 @@ inline std::string call(std::uint32_t stream, std::string_view path, const std::
            frame(data_frame, end_stream, stream, '\0' + big_endian(message.size(), 4) + message);
 }
 
-/// Passes the payload of each DATA frame to `take`, up to the frame that ends a stream. Returns the offset behind that
-/// frame, 0 if it has not arrived yet, or nothing if the bytes are not HTTP/2.
-template <class Take>
-std::optional<std::size_t> walk_response(std::string_view bytes, Take take) {
+/// Passes the payload of each DATA frame to `on_data`, up to the frame that ends a stream. Returns the offset behind
+/// that frame, 0 if it has not arrived yet, or nothing if the bytes are not HTTP/2.
+template <class DataHandler>
+std::optional<std::size_t> walk_response(std::string_view bytes, DataHandler on_data) {
     for (std::size_t at = 0; bytes.size() - at >= frame_head_bytes;) {
         const std::size_t length = number_at(bytes, at, 3);
         const char type = bytes[at + 3], flags = bytes[at + 4];
         if (length > frame_bytes_max) return std::nullopt;
         if (bytes.size() - at < frame_head_bytes + length) break;
-        if (type == data_frame) take(bytes.substr(at + frame_head_bytes, length));
+        if (type == data_frame) on_data(bytes.substr(at + frame_head_bytes, length));
         at += frame_head_bytes + length;
         const bool may_end = type == data_frame || type == headers_frame;
         if (type == reset_frame || (may_end && (flags & end_stream) != 0)) return at;

@@ -129,7 +129,7 @@ Exit change_authority(const KeysRenew& wanted, KeyFolder folder, const std::vect
         if (!has_ended())
             if (auto may = may_go_on(wanted, folder, all, session); !may) return session.fail(may.failure());
         do {
-            auto next = keys::take_next_step(folder);
+            auto next = keys::begin_next_step(folder);
             if (!next) return session.fail(next.failure());
             folder = std::move(*next);
         } while (has_ended());

@@ -46,11 +46,11 @@ Exit run_safe_to_stop(const SafeToStop& wanted, Session& session) {
 
 Exit run_rolling_restart(const restart::RollingOptions& options, Session& session) {
     watch_interrupts();
-    const auto say = [&session](const std::string& line) {
+    const auto print_progress = [&session](const std::string& line) {
         session.json ? session.out.remark(escape(line)) : session.out.line(escape(line));
         session.out.flush();
     };
-    restart::RollingOutcome outcome = restart::rolling_restart(session.admin_route, options, say);
+    restart::RollingOutcome outcome = restart::rolling_restart(session.admin_route, options, print_progress);
     if (outcome.failure && !outcome.remaining.empty() && !options.dry_run)
         outcome.failure->sentence +=
             "\nThe rolling restart has stopped. To continue it, add --from " + outcome.remaining.front();
@@ -62,7 +62,7 @@ Exit run_rolling_restart(const restart::RollingOptions& options, Session& sessio
         session.document(document);
     }
     if (outcome.failure) return tell(*outcome.failure, false, session.out);
-    if (!options.dry_run) say("the rolling restart is complete");
+    if (!options.dry_run) print_progress("the rolling restart is complete");
     return Exit::ok;
 }
 

@@ -24,13 +24,13 @@ std::optional<TableKind> look_up_kind(Session& session, const thrift::GetRequest
 }  // namespace
 
 Result<Done> each_page(Session& session, client::Pages& pages,
-                       const std::function<bool(const thrift::ScanResponse&)>& take) {
+                       const std::function<bool(const thrift::ScanResponse&)>& on_page) {
     while (pages.has_more()) {
         auto page =
             session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::scan, pages.request, retrying(asks_to_wait));
         if (!page) return page.failure();
         if (const auto advanced = pages.advance(*page); !advanced) return failed(advanced.error().detail);
-        if (!take(*page)) break;
+        if (!on_page(*page)) break;
     }
     return Done{};
 }

@@ -11,9 +11,9 @@ inline bool asks_to_wait(const Fault& fault) {
     return fault.refusal.__isset.retry_after_ms;
 }
 
-/// Hands each page to `take`, which returns whether to go on.
+/// Hands each page to `on_page`, which returns whether to go on.
 Result<Done> each_page(Session& session, client::Pages& pages,
-                       const std::function<bool(const thrift::ScanResponse&)>& take);
+                       const std::function<bool(const thrift::ScanResponse&)>& on_page);
 
 /// Asks a node whether the table is serial. False also for a table that does not exist or that the user may not see.
 Result<bool> is_serial_table(Session& session, const std::string& table);

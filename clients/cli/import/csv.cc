@@ -45,12 +45,12 @@ CsvRows::Cut CsvRows::take_row(CsvRow& row, Found& refusal) {
     while (lines_.next(line)) {
         refusal.line = line.number;
         row = CsvRow(columns_.delimiter, blanks_between_);
-        row.take(line.text);
+        row.consume_line(line.text);
         std::string more;  // lines behind the first
         std::size_t size = line.text.size();
         bool too_long = line.too_long;
         while (!too_long && row.open() && more.size() < quoted_bytes_most && lines_.next(line)) {
-            row.take(line.text);
+            row.consume_line(line.text);
             more += line.text;
             too_long = line.too_long;
         }

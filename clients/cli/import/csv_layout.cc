@@ -36,7 +36,7 @@ std::vector<SampleRow> rows_of(std::string_view sample, bool whole, char delimit
         do {
             const std::string_view line = line_at(sample.substr(end));
             end += line.size();
-            row.take(line);
+            row.consume_line(line);
         } while (row.open() && end < sample.size());
         if (end == sample.size() && !whole) break;
         if (row.open() || row.broken()) {

@@ -4,15 +4,15 @@
 
 namespace ashlar::cli::import {
 
-void CsvRow::take(std::string_view line) {
+void CsvRow::consume_line(std::string_view line) {
     std::string_view content = line;
     if (content.ends_with('\n')) content.remove_suffix(1);
     if (content.ends_with('\r')) content.remove_suffix(1);
-    take_content(content);
+    consume_content(content);
     if (open()) fields_.back() += line.substr(content.size());
 }
 
-void CsvRow::take_content(std::string_view text) {
+void CsvRow::consume_content(std::string_view text) {
     while (!text.empty() && at_ != At::broken) {
         const char c = text.front();
         if (at_ == At::quoted) {

@@ -15,7 +15,7 @@ public:
         : delimiter_(delimiter), blanks_between_(blanks_between) {}
 
     /// Parses the next line, including its line break. Call this again while the row is open().
-    void take(std::string_view line);
+    void consume_line(std::string_view line);
     /// Whether the input so far ends inside a quoted field.
     bool open() const { return at_ == At::quoted; }
     /// Whether a closing quote was followed by something other than a delimiter.
@@ -25,7 +25,7 @@ public:
 
 private:
     enum class At { begin, plain, quoted, closed, broken };
-    void take_content(std::string_view text);
+    void consume_content(std::string_view text);
 
     char delimiter_;
     bool blanks_between_;

@@ -88,7 +88,7 @@ ByteSource with_line_feeds(ByteSource source) {
 class CodePageSearch {
 public:
     /// Examines the complete lines of the text, and returns their total length.
-    std::size_t take(std::string_view text) {
+    std::size_t examine_lines(std::string_view text) {
         std::size_t taken = 0;
         for (auto end = text.find('\n'); end != std::string_view::npos && !over_; end = text.find('\n', taken)) {
             const std::string_view line = text.substr(taken, end - taken);
@@ -113,7 +113,7 @@ private:
 
 std::uint64_t code_page_line(std::string_view head) {
     CodePageSearch search;
-    search.take(head);
+    search.examine_lines(head);
     return search.found();
 }
 
@@ -127,7 +127,7 @@ std::uint64_t code_page_line(const ByteSource& source) {
         const std::ptrdiff_t got = source(text.data() + had, whole_block_bytes);
         text.resize(had + (got > 0 ? static_cast<std::size_t>(got) : 0));
         if (got <= 0) text += '\n';
-        text.erase(0, search.take(text));
+        text.erase(0, search.examine_lines(text));
         if (got <= 0) break;  // A read error is reported later, when the records are read.
     }
     return search.found();

@@ -120,7 +120,7 @@ Found JsonRecords::read_object() {
     while (scan.state() == JsonScan::State::more) {
         const std::string_view rest = lines_.ahead();
         if (rest.empty()) break;
-        const std::size_t piece = scan.take(rest);
+        const std::size_t piece = scan.consume(rest);
         too_long = too_long || text.size() + piece > lines_.line_bytes_max();
         if (!too_long) text += rest.substr(0, piece);
         lines_.take(piece);

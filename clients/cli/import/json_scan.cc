@@ -21,12 +21,12 @@ std::string_view without_blanks(std::string_view text) {
 /// Returns the value at the start of a valid JSON text.
 std::string_view first_value(std::string_view text) {
     JsonScan scan;
-    return text.substr(0, scan.take(text));
+    return text.substr(0, scan.consume(text));
 }
 
 }  // namespace
 
-std::size_t JsonScan::take(std::string_view bytes) {
+std::size_t JsonScan::consume(std::string_view bytes) {
     std::size_t at = 0;
     while (at < bytes.size() && state_ == State::more) {
         if (in_text_ && !escaped_) {
@@ -36,7 +36,7 @@ std::size_t JsonScan::take(std::string_view bytes) {
             if (at == bytes.size()) break;
         }
         const bool bare_word = in_word_ && open_.empty();
-        take(bytes[at]);
+        consume_char(bytes[at]);
         // The character that ends a top-level number or literal is not part of it.
         if (bare_word && state_ == State::done) break;
         ++at;
@@ -53,7 +53,7 @@ void JsonScan::end_value() {
     if (open_.empty()) state_ = State::done;
 }
 
-void JsonScan::take(char c) {
+void JsonScan::consume_char(char c) {
     if (in_text_) {
         if (c == '\n') state_ = State::broken;  // A string cannot contain a line break.
         if (c == '"' && !escaped_) {

@@ -17,12 +17,12 @@ public:
     enum class State { more, done, broken };
 
     /// Consumes bytes until the value is complete or malformed. Returns the number of bytes that belong to it.
-    std::size_t take(std::string_view bytes);
+    std::size_t consume(std::string_view bytes);
     State state() const { return state_; }
 
 private:
     enum class Wants { value, value_or_end, name, name_or_end, colon, comma_or_end };
-    void take(char c);
+    void consume_char(char c);
     void begin_value();
     void end_value();
 

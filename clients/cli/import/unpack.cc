@@ -35,7 +35,7 @@ public:
     explicit Packed(ByteSource source) : source_(std::move(source)) {}
 
     std::string_view rest() const { return std::string_view(block_).substr(at_); }
-    void take(std::size_t bytes) { at_ += bytes; }
+    void consume(std::size_t bytes) { at_ += bytes; }
     /// Returns 1 if input is available, 0 at the end, and -1 after an error.
     int fill() {
         if (at_ < block_.size()) return 1;
@@ -80,7 +80,7 @@ public:
             stream_.next_out = reinterpret_cast<Bytef*>(into);
             stream_.avail_out = static_cast<uInt>(size);
             const int done = ::inflate(&stream_, Z_NO_FLUSH);
-            packed_.take(rest.size() - stream_.avail_in);
+            packed_.consume(rest.size() - stream_.avail_in);
             within_ = done != Z_STREAM_END;
             full_ = stream_.avail_out == 0;
             if (done == Z_STREAM_END) ::inflateReset(&stream_);
@@ -111,7 +111,7 @@ public:
             ZSTD_inBuffer in{rest.data(), rest.size(), 0};
             ZSTD_outBuffer out{into, size, 0};
             const std::size_t left = ::ZSTD_decompressStream(context_.get(), &out, &in);
-            packed_.take(in.pos);
+            packed_.consume(in.pos);
             if (::ZSTD_getErrorCode(left) == ZSTD_error_frameParameter_windowTooLarge) {
                 errno = EFBIG;
                 return -1;

@@ -66,7 +66,7 @@ std::string end_note(const KeyFolder& folder) {
            command_for(folder.directory(), "renew --authority") + " starts a CA rotation";
 }
 
-Result<KeyFolder> take_next_step(const KeyFolder& folder) {
+Result<KeyFolder> begin_next_step(const KeyFolder& folder) {
     const OwnFilesOnly own;
     Result<Done> done = Done{};
     switch (step_of(folder)) {

@@ -20,7 +20,7 @@ ChangeStep step_of(const KeyFolder& folder);
 /// Describes the most recently begun step for the user.
 std::string sentence_of(ChangeStep step);
 /// Begins the next step and returns the updated directory. Does not reissue the files of nodes and clients.
-Result<KeyFolder> take_next_step(const KeyFolder& folder);
+Result<KeyFolder> begin_next_step(const KeyFolder& folder);
 /// Returns a warning if the signing CA expires within a year, because no certificate outlives its CA. Returns an empty
 /// string otherwise, and during a rotation.
 std::string end_note(const KeyFolder& folder);

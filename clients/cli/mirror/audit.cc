@@ -22,7 +22,7 @@ Baseline baseline_of(Link& link, Lock& lock) {
             record.progress.is_forked ? record.fork : std::nullopt};
 }
 
-using TakePair = std::function<void(Entry& source, Entry& target, Difference difference)>;
+using PairHandler = std::function<void(Entry& source, Entry& target, Difference difference)>;
 
 /// Whether the audit may rely on the target's tombstones. They have no timestamp, so they prove nothing if the target
 /// could have lost later writes. In a failback, the time of the failover must also be known.
@@ -39,7 +39,7 @@ bool is_certain_removal(const Link& link, const Entry& source, const Entry& targ
     return has_history(target) && (link.state(Side::target).is_target || crdt_kind(source.values.front()).empty());
 }
 
-Result<Done> each_revived(Link& link, Lock& lock, const TakePair& take, const Link::Attempt& end_page) {
+Result<Done> each_revived(Link& link, Lock& lock, const PairHandler& on_pair, const Link::Attempt& end_page) {
     if (!has_reliable_tombstones(link, lock)) return Done{};
     return link.each_page(Side::source, [&](const std::vector<std::string>& keys) -> Result<Done> {
         link.set_phase(Status::Phase::auditing);
@@ -56,15 +56,15 @@ Result<Done> each_revived(Link& link, Lock& lock, const TakePair& take, const Li
         if (auto clocks = link.check_clocks(); !clocks) return clocks;
         const Baseline baseline = baseline_of(link, lock);
         for (std::size_t i = 0; i < removed.size(); ++i)
-            if (is_revived((*originals)[i], baseline)) take((*originals)[i], (*copies)[i], Difference::revived);
+            if (is_revived((*originals)[i], baseline)) on_pair((*originals)[i], (*copies)[i], Difference::revived);
         return end_page();
     });
 }
 
-/// Calls `take` for each key of the target, and for each key that the target has removed but the source has revived.
-Result<Done> each_difference(Link& link, Lock& lock, const TakePair& take, const Link::Attempt& end_page) {
+/// Calls `on_pair` for each key of the target, and for each key that the target has removed but the source has revived.
+Result<Done> each_difference(Link& link, Lock& lock, const PairHandler& on_pair, const Link::Attempt& end_page) {
     if (auto clocks = link.check_clocks(); !clocks) return clocks;
-    if (auto done = each_revived(link, lock, take, end_page); !done) return done;
+    if (auto done = each_revived(link, lock, on_pair, end_page); !done) return done;
     return link.each_page(Side::target, [&](const std::vector<std::string>& keys) -> Result<Done> {
         link.set_phase(Status::Phase::auditing);
         auto copies = link.read(Side::target, keys);
@@ -75,7 +75,7 @@ Result<Done> each_difference(Link& link, Lock& lock, const TakePair& take, const
         for (std::size_t i = 0; i < keys.size(); ++i) {
             Entry &source = (*originals)[i], &target = (*copies)[i];
             if (has_expiry(target)) lock.record().progress.has_expiries = true;
-            if (!target.values.empty()) take(source, target, difference_of(source, target, baseline));
+            if (!target.values.empty()) on_pair(source, target, difference_of(source, target, baseline));
         }
         return end_page();
     });
@@ -153,14 +153,14 @@ std::string Findings::text(bool with_rewritten) const {
 
 Result<Findings> audit(Link& link, Lock& lock, bool has_merged) {
     Findings out;
-    const auto take = [&](Entry& source, Entry& target, Difference difference) {
+    const auto on_pair = [&](Entry& source, Entry& target, Difference difference) {
         if (difference != Difference::revived) ++out.keys;
         const auto gap = gap_to_merge(source, target, difference);
         if (gap && gap->is_empty() && has_merged) return;
         if (gap && !gap->missing.empty()) ++out.mergeable;
         if (difference != Difference::harmless) out.add(difference, target.key);
     };
-    const auto done = each_difference(link, lock, take, [] { return Done{}; });
+    const auto done = each_difference(link, lock, on_pair, [] { return Done{}; });
     if (!done) return done.failure();
     return out;
 }
@@ -183,7 +183,7 @@ Result<std::int64_t> copy_back(Link& link, Lock& lock) {
     std::int64_t copied = 0;
     bool has_left_removals = false;
     std::map<std::string, Entry> chosen;
-    const auto take = [&](Entry& source, Entry& target, Difference difference) {
+    const auto on_pair = [&](Entry& source, Entry& target, Difference difference) {
         if (const auto gap = merges ? gap_to_merge(source, target, difference) : std::nullopt) {
             if (gap->missing.empty()) return;
             // Without a causal context, the write only adds the missing elements and removes nothing at the source.
@@ -215,7 +215,7 @@ Result<std::int64_t> copy_back(Link& link, Lock& lock) {
         }
         return Done{};
     };
-    const auto done = each_difference(link, lock, take, write_chosen);
+    const auto done = each_difference(link, lock, on_pair, write_chosen);
     if (!done) return done.failure();
     if (has_left_removals)
         link.host.remark(

@@ -14,7 +14,8 @@ constexpr std::chrono::seconds catch_up_patience(30);
 
 class Comparer {
 public:
-    Comparer(Link& link, const Share& share, const TakeMismatch& take) : link_(link), share_(share), take_(take) {}
+    Comparer(Link& link, const Share& share, const MismatchHandler& on_mismatch)
+        : link_(link), share_(share), on_mismatch_(on_mismatch) {}
 
     Result<Comparison> run() {
         Result<Done> done = Done{};
@@ -109,7 +110,7 @@ private:
                 if (!mismatch) continue;
                 const bool is_changing = fingerprint_of((*originals)[i]) != fingerprints_[first + i];
                 ++(is_changing ? result_.changing : result_.mismatches[static_cast<std::size_t>(*mismatch)]);
-                if (!is_changing) take_(keys[i], *mismatch);
+                if (!is_changing) on_mismatch_(keys[i], *mismatch);
             }
         }
         suspects_.clear();
@@ -120,7 +121,7 @@ private:
 
     Link& link_;
     const Share& share_;
-    const TakeMismatch& take_;
+    const MismatchHandler& on_mismatch_;
     Comparison result_;
     std::vector<std::string> suspects_;
     std::vector<std::uint64_t> fingerprints_;  ///< A hash of the source's state of each key in suspects_.
@@ -129,8 +130,8 @@ private:
 
 }  // namespace
 
-Result<Comparison> compare_tables(Link& link, const Share& share, const TakeMismatch& take) {
-    return Comparer(link, share, take).run();
+Result<Comparison> compare_tables(Link& link, const Share& share, const MismatchHandler& on_mismatch) {
+    return Comparer(link, share, on_mismatch).run();
 }
 
 }  // namespace ashlar::cli::mirror

@@ -16,8 +16,8 @@ struct Comparison {
     std::int64_t changing = 0;  ///< Keys that were written during the comparison, so that they could not be compared.
 };
 
-using TakeMismatch = std::function<void(const std::string& key, Mismatch mismatch)>;
+using MismatchHandler = std::function<void(const std::string& key, Mismatch mismatch)>;
 
-Result<Comparison> compare_tables(Link& link, const Share& share, const TakeMismatch& take);
+Result<Comparison> compare_tables(Link& link, const Share& share, const MismatchHandler& on_mismatch);
 
 }  // namespace ashlar::cli::mirror

@@ -105,7 +105,7 @@ Result<Done> Link::refresh(Side side) {
     return read_batch(side, {}, none);
 }
 
-Result<Done> Link::each_page(Side side, const TakeKeys& take) {
+Result<Done> Link::each_page(Side side, const KeysHandler& on_keys) {
     KeyPage page;
     do {
         if (host.is_interrupted()) return failed("interrupted");
@@ -116,7 +116,7 @@ Result<Done> Link::each_page(Side side, const TakeKeys& take) {
             return Done{};
         });
         std::erase_if(page.keys, [this](const std::string& key) { return !feed.is_in_share(key); });
-        if (done && !page.keys.empty()) done = take(page.keys);
+        if (done && !page.keys.empty()) done = on_keys(page.keys);
         if (done) done = keep_alive();
         if (!done) return done;
     } while (page.next);

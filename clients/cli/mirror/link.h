@@ -27,7 +27,7 @@ std::string lag_text(std::int64_t lag_us);
 class Link : public Ports {
 public:
     using Attempt = std::function<Result<Done>()>;
-    using TakeKeys = std::function<Result<Done>(const std::vector<std::string>&)>;
+    using KeysHandler = std::function<Result<Done>(const std::vector<std::string>&)>;
 
     explicit Link(const Ports& ports) : Ports(ports) {}
 
@@ -36,8 +36,8 @@ public:
     Result<Done> persist(Side side, const Attempt& attempt);
     /// Returns one entry for each key, in the same order.
     Result<std::vector<Entry>> read(Side side, std::span<const std::string> keys);
-    /// Passes one table's keys in this mirror's token range (its share) to `take`, a page at a time.
-    Result<Done> each_page(Side side, const TakeKeys& take);
+    /// Passes one table's keys in this mirror's token range (its share) to `on_keys`, a page at a time.
+    Result<Done> each_page(Side side, const KeysHandler& on_keys);
     Result<Done> refresh(Side side);
 
     /// The table's state as of the last read or refresh.

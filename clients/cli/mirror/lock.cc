@@ -272,7 +272,7 @@ void Lock::rewind() {
     progress.synced_us = saved.synced_us;
     progress.source_synced_us = saved.source_synced_us;
     progress.is_incomplete = progress.is_incomplete || saved.is_incomplete;
-    progress.is_settling = progress.is_settling || saved.is_settling;
+    progress.awaits_recovery_point = progress.awaits_recovery_point || saved.awaits_recovery_point;
     progress.is_repairing = progress.is_repairing || saved.is_repairing;
     progress.upstream_lag_us = saved.upstream_lag_us;
     progress.is_upstream_unknown = progress.is_upstream_unknown || saved.is_upstream_unknown;

@@ -93,7 +93,7 @@ private:
         accepted_recoveries_ =
             is_first && plan_.task == Task::accept_loss ? std::optional(lock_.record().stop.recoveries) : std::nullopt;
         has_snapshot_begun_ = false;
-        settled_from_ = link_.host.now();
+        snapshot_end_ = link_.host.now();
         if (accepted_recoveries_) {
             // Change the ID, so that a supervisor that repeats this command line cannot accept a later loss.
             lock_.record().stop.id = new_stop_id();
@@ -228,8 +228,8 @@ private:
 
     void set_synced(Time time, std::int64_t source_clock_us) {
         // A snapshot can leave stale values, so the recovery point counts only once it has passed the snapshot's end.
-        if (progress().is_settling && time < settled_from_) return;
-        progress().is_settling = false;
+        if (progress().awaits_recovery_point && time < snapshot_end_) return;
+        progress().awaits_recovery_point = false;
         upstream_.set_synced(time);
         if (link_.check_clocks())
             progress().source_synced_us = std::max(source_clock_us, link_.clock_at(Side::source, time));
@@ -327,8 +327,8 @@ private:
         has_merged_ = false;
         progress().may_replace = progress().is_forked = progress().is_repairing = false;
         lock_.record().stop = {};
-        progress().is_settling = true;
-        settled_from_ = link_.host.now();
+        progress().awaits_recovery_point = true;
+        snapshot_end_ = link_.host.now();
     }
 
     /// Removes the target's keys that the source does not have. Looking each key up at the source needs no list of the
@@ -361,7 +361,7 @@ private:
     /// mirror stopped. It is never stored, so an interrupted run leaves the mirror stopped.
     std::optional<std::int32_t> accepted_recoveries_;
     Time next_room_search_;
-    Time settled_from_;  ///< The time by which the last snapshot had ended.
+    Time snapshot_end_;  ///< The time by which the last snapshot had ended.
 };
 
 }  // namespace

@@ -57,7 +57,7 @@ std::optional<Record> parse_record(const Entry& entry) try {
     if (object.contains("recoveries")) out.progress.recoveries = small("recoveries");
     out.progress.source_synced_us = number("source_synced_us");
     out.progress.is_forked = flag("forked");
-    out.progress.is_settling = flag("settling");
+    out.progress.awaits_recovery_point = flag("settling");
     out.progress.is_repairing = flag("repairing");
     if (object.contains("upstream_term")) out.progress.upstream_term = small("upstream_term");
     out.progress.upstream_lag_us = number("upstream_lag_us");
@@ -110,7 +110,7 @@ std::string Record::text() const {
     out["lost_nodes"] = progress.lost_nodes;
     out["source_synced_us"] = progress.source_synced_us;
     out["forked"] = progress.is_forked;
-    out["settling"] = progress.is_settling;
+    out["settling"] = progress.awaits_recovery_point;
     out["repairing"] = progress.is_repairing;
     if (progress.upstream_term) out["upstream_term"] = *progress.upstream_term;
     out["upstream_lag_us"] = progress.upstream_lag_us;

@@ -24,7 +24,7 @@ struct Progress {
     std::int32_t lost_nodes = 0;  ///< How many nodes the target had lost (force-removed or replaced) when last read.
     bool is_forked = false;       ///< No snapshot has been completed since the failover (Record::fork).
     bool is_repairing = false;    ///< The present snapshot was begun because the target may be damaged.
-    bool is_settling = false;     ///< The recovery point has not advanced since the last snapshot ended.
+    bool awaits_recovery_point = false;  ///< The recovery point has not advanced since the last snapshot ended.
     std::vector<Witness> witnesses;
 
     // In a chain of mirrors, the members above describe only this mirror. The following cover the chain (upstream.h).

@@ -58,24 +58,24 @@ Result<std::vector<Step>> plan_steps(const Members& members, const RollingOption
 
 class Restarter {
 public:
-    Restarter(const Route& admin, const RollingOptions& options, const Say& say)
-        : admin_(admin), options_(options), say_(say) {}
+    Restarter(const Route& admin, const RollingOptions& options, const ProgressHandler& on_progress)
+        : admin_(admin), options_(options), on_progress_(on_progress) {}
 
     Result<Done> restart(const Step& step) {
         thrift::CheckStopRequest request;
         request.ignored_tables = options_.ignored_tables;
         for (const thrift::CheckedMember& node : step.nodes) request.nodes.push_back(node.name);
         if (options_.dry_run) return rehearse(step, request);
-        const auto before = wait_until_safe(admin_, request, deadline(), say_);
+        const auto before = wait_until_safe(admin_, request, deadline(), on_progress_);
         if (interrupted() != 0) return interruption();
         if (!before) return before.failure();
         if (!before->reasons.empty()) return failed(unsafe_text(step.name, *before));
-        say_("restarting " + step.name);
+        on_progress_("restarting " + step.name);
         if (auto ran = run_command(step); !ran) return ran;
         const auto back = wait_until_back(step, before->members);
         if (!back) return back.failure();
         if (auto stable = wait_until_stable(step, *back); !stable) return stable;
-        say_(step.name + " is healthy again");
+        on_progress_(step.name + " is healthy again");
         return Done{};
     }
 
@@ -98,7 +98,7 @@ private:
         }
         const bool has_down_node = std::ranges::any_of(step.nodes, is_down);
         if (has_down_node && down_before_.empty()) down_before_ = step.name;
-        say_("would restart " + step.name + (has_down_node ? " (it is down)" : ""));
+        on_progress_("would restart " + step.name + (has_down_node ? " (it is down)" : ""));
         return Done{};
     }
 
@@ -145,7 +145,7 @@ private:
             }
             return unexpected.empty() ? missing : std::string();
         };
-        const auto checked = check_until(admin_, {}, deadline(), awaited, say_);
+        const auto checked = check_until(admin_, {}, deadline(), awaited, on_progress_);
         if (!unexpected.empty())
             return failed(unexpected + " restarted during the restart of " + step.name +
                           ": check its log, and that the command restarts only $ASHLAR_NODE");
@@ -183,7 +183,7 @@ private:
             if (!trouble.empty()) return trouble;
             return step.name + " must stay healthy for " + std::to_string(options_.stable_s) + " s (--stable-for)";
         };
-        const auto checked = check_until(admin_, {}, deadline() + period, awaited, say_);
+        const auto checked = check_until(admin_, {}, deadline() + period, awaited, on_progress_);
         if (is_stable) return Done{};
         if (!crash.empty()) return failed(crash + ": check its log before you restart any other node");
         if (interrupted() != 0) return interruption();
@@ -194,19 +194,19 @@ private:
 
     const Route& admin_;
     const RollingOptions& options_;
-    const Say& say_;
+    const ProgressHandler& on_progress_;
     std::string down_before_;  ///< In a dry run, the name of the first step that includes a node that is down.
 };
 
 }  // namespace
 
-RollingOutcome rolling_restart(const Route& admin, const RollingOptions& options, const Say& say) {
+RollingOutcome rolling_restart(const Route& admin, const RollingOptions& options, const ProgressHandler& on_progress) {
     const auto first = check_stop(admin, {});
     if (!first) return {{}, {}, first.failure()};
     const auto steps = plan_steps(first->members, options);
     if (!steps) return {{}, {}, steps.failure()};
     RollingOutcome out;
-    Restarter restarter(admin, options, say);
+    Restarter restarter(admin, options, on_progress);
     for (const Step& step : *steps) {
         if (!out.failure)
             if (const auto done = restarter.restart(step); !done) out.failure = done.failure();

@@ -26,6 +26,6 @@ struct RollingOutcome {
     std::optional<Failure> failure;
 };
 
-RollingOutcome rolling_restart(const Route& admin, const RollingOptions& options, const Say& say);
+RollingOutcome rolling_restart(const Route& admin, const RollingOptions& options, const ProgressHandler& on_progress);
 
 }  // namespace ashlar::cli::restart

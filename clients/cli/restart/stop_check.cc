@@ -52,27 +52,29 @@ Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::C
 }
 
 Result<thrift::CheckStopResponse> check_until(const Route& admin, const thrift::CheckStopRequest& request,
-                                              Clock::time_point deadline, const Awaited& awaited, const Say& say) {
+                                              Clock::time_point deadline, const Awaited& awaited,
+                                              const ProgressHandler& on_progress) {
     for (std::string said;; std::this_thread::sleep_for(check_interval)) {
         auto checked = check_stop(admin, request);
         if (!checked && !may_pass(checked.failure())) return checked;
         const std::string missing = checked ? awaited(*checked) : "no node in --admin can be asked";
         if (missing.empty() || Clock::now() >= deadline || interrupted() != 0) return checked;
-        if (std::exchange(said, missing) != missing) say("waiting: " + missing);
+        if (std::exchange(said, missing) != missing) on_progress("waiting: " + missing);
     }
 }
 
 Result<thrift::CheckStopResponse> wait_until_safe(const Route& admin, const thrift::CheckStopRequest& request,
-                                                  Clock::time_point deadline, const Say& say) {
+                                                  Clock::time_point deadline, const ProgressHandler& on_progress) {
     const auto first_reason = [](const thrift::CheckStopResponse& checked) {
         return checked.reasons.empty() || checked.lasting ? std::string() : checked.reasons.front();
     };
-    return check_until(admin, request, deadline, first_reason, say);
+    return check_until(admin, request, deadline, first_reason, on_progress);
 }
 
 Result<thrift::CheckStopResponse> wait_for_passing_reasons(const Route& admin, const thrift::CheckStopRequest& request,
-                                                           Clock::time_point deadline, const Say& say) {
-    return check_until(admin, request, deadline, first_passing_reason, say);
+                                                           Clock::time_point deadline,
+                                                           const ProgressHandler& on_progress) {
+    return check_until(admin, request, deadline, first_passing_reason, on_progress);
 }
 
 bool is_down(const thrift::CheckedMember& member) {

@@ -11,7 +11,7 @@ namespace ashlar::cli::restart {
 
 using Clock = std::chrono::steady_clock;
 /// Receives one line of progress.
-using Say = std::function<void(const std::string&)>;
+using ProgressHandler = std::function<void(const std::string&)>;
 
 /// Asks once whether the nodes can be stopped. It reconnects, because the last node to answer may have restarted.
 Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::CheckStopRequest& request);
@@ -22,16 +22,18 @@ using Awaited = std::function<std::string(const thrift::CheckStopResponse&)>;
 /// Repeats check_stop() until `awaited` returns an empty string, the deadline passes or the user interrupts, and
 /// returns the last result. Errors that a node's restart can cause are retried; any other error ends the wait.
 Result<thrift::CheckStopResponse> check_until(const Route& admin, const thrift::CheckStopRequest& request,
-                                              Clock::time_point deadline, const Awaited& awaited, const Say& say);
+                                              Clock::time_point deadline, const Awaited& awaited,
+                                              const ProgressHandler& on_progress);
 
 /// Waits until the nodes are safe to stop, or until it is clear that they will not become so.
 Result<thrift::CheckStopResponse> wait_until_safe(const Route& admin, const thrift::CheckStopRequest& request,
-                                                  Clock::time_point deadline, const Say& say);
+                                                  Clock::time_point deadline, const ProgressHandler& on_progress);
 
 /// Waits until every transient reason against the stop has cleared, even if the nodes will never be safe to stop. This
 /// is for callers that stop the node whatever the result is, as Kubernetes does.
 Result<thrift::CheckStopResponse> wait_for_passing_reasons(const Route& admin, const thrift::CheckStopRequest& request,
-                                                           Clock::time_point deadline, const Say& say);
+                                                           Clock::time_point deadline,
+                                                           const ProgressHandler& on_progress);
 
 bool is_down(const thrift::CheckedMember& member);
 

@@ -35,9 +35,9 @@ public:
     }
 
     /// Requests the `open` items until each has succeeded or has failed for good. `ask` returns the response for some
-    /// of them, and `take` receives each item that succeeded.
-    template <class Ask, class Take>
-    void send(Indexes open, Resend resend, Ask ask, Take take) {
+    /// of them, and `on_item` receives each item that succeeded.
+    template <class Ask, class ItemHandler>
+    void send(Indexes open, Resend resend, Ask ask, ItemHandler on_item) {
         thrift::RequestOptions options;
         Retries retries{options, resend};
         call_.run(retries, [&](thrift::AshlarClient& client) {
@@ -47,7 +47,7 @@ public:
             thrift::StoreError summary;
             for (std::size_t i = 0; i < open.size(); ++i) {
                 if (answer.items[i].status == api.STATUS_OK) {
-                    take(open[i], answer.items[i]);
+                    on_item(open[i], answer.items[i]);
                     call_.restart();
                     continue;
                 }
@@ -69,8 +69,8 @@ public:
         });
     }
 
-    template <class Take>
-    void read(const Indexes& part, Take take) {
+    template <class ItemHandler>
+    void read(const Indexes& part, ItemHandler on_item) {
         const auto ask = [this](thrift::AshlarClient& client, const Indexes& open,
                                 const thrift::RequestOptions& options) {
             thrift::MultiGetRequest request;
@@ -81,7 +81,7 @@ public:
             client.multi_get(out, request);
             return out;
         };
-        send(part, Resend::always, ask, take);
+        send(part, Resend::always, ask, on_item);
     }
 
     void mark_done(std::size_t index) { is_done_[index] = true; }
@@ -131,14 +131,14 @@ std::map<std::string, Entry> read_to_remove(const Table& table, const std::vecto
     std::map<std::string, Entry> out;
     Call call(table);
     Batch batch(call, keys);
-    const auto take = [&](std::size_t i, thrift::MultiGetItem& item) {
+    const auto on_item = [&](std::size_t i, thrift::MultiGetItem& item) {
         (out[keys[i]] = call.entry(keys[i], item.values, std::move(item.context))).versions.clear();
     };
     try {
         call.read_if_allowed([&] {
             if (call.kind(keys.front()) == TableKind::serial) return;
             batch.in_parts([](std::size_t) { return std::size_t{0}; },
-                           [&](const Indexes& part) { batch.read(part, take); });
+                           [&](const Indexes& part) { batch.read(part, on_item); });
         });
     } catch (const Rejected&) {
         // Ignore the error here. Removing the offending key by itself will report it.
@@ -152,11 +152,11 @@ std::vector<Entry> Table::get_many(const std::vector<std::string>& keys) const {
     Call call(*this);
     Batch batch(call, keys);
     std::vector<Entry> out(keys.size());
-    const auto take = [&](std::size_t i, thrift::MultiGetItem& item) {
+    const auto on_item = [&](std::size_t i, thrift::MultiGetItem& item) {
         out[i] = call.entry(keys[i], item.values, std::move(item.context));
         batch.mark_done(i);
     };
-    batch.in_parts([](std::size_t) { return std::size_t{0}; }, [&](const Indexes& part) { batch.read(part, take); });
+    batch.in_parts([](std::size_t) { return std::size_t{0}; }, [&](const Indexes& part) { batch.read(part, on_item); });
     call.release();
     for (Entry& entry : out) merge_siblings(options_, entry);
     return out;

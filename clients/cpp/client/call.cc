@@ -190,14 +190,14 @@ Entry make_entry(std::string origin, std::string key, std::vector<thrift::Versio
     return out;
 }
 
-void merge_siblings(const TableOptions& options, Entry& entry, bool or_take_latest) {
+void merge_siblings(const TableOptions& options, Entry& entry, bool falls_back_to_latest) {
     if (entry.versions.empty()) return;
     const Version& latest = entry.versions.back();
     if (std::ranges::all_of(entry.versions, [&](const Version& one) { return one.value == latest.value; })) {
         entry.value = latest.value;
     } else if (options.merge) {
         entry.value = options.merge(entry.versions);
-    } else if (options.take_latest || or_take_latest) {
+    } else if (options.take_latest || falls_back_to_latest) {
         entry.value = latest.value;
         entry.expires = latest.expires;
     } else {

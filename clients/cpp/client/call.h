@@ -48,7 +48,7 @@ private:
 };
 
 /// Sets the value of an entry from its versions, or throws Siblings.
-void merge_siblings(const TableOptions& options, Entry& entry, bool or_take_latest = false);
+void merge_siblings(const TableOptions& options, Entry& entry, bool falls_back_to_latest = false);
 /// Builds an entry from a response. If there are siblings, the value stays unset until merge_siblings() is called.
 Entry make_entry(std::string origin, std::string key, std::vector<thrift::VersionValue>& values, std::string context);
 /// Throws the Error for a request that ended with this fault and wrote nothing.

@@ -50,7 +50,7 @@ public:
             for (std::size_t partition = partition_at(at), end = partition_at(at + 1); partition < end; ++partition) {
                 port::RingSpan& span = spans.emplace_back(before);
                 span.first = ring.claims[partition].first;
-                if (span.stage != port::MoveStage::settled) ++result_.joint;
+                if (span.stage != port::MoveStage::stable) ++result_.joint;
                 step(span);
                 if (span.layout == before.layout && span.stage == before.stage) continue;
                 check_step(before, span);
@@ -75,8 +75,8 @@ private:
     void step(port::RingSpan& span) {
         const bool moves = std::ranges::any_of(
             placements_, [&span](ring::Placement* placement) { return placement->moves(span.first); });
-        if (moves || span.stage != port::MoveStage::settled) ++result_.moving;
-        if (!moves && span.stage == port::MoveStage::settled) {
+        if (moves || span.stage != port::MoveStage::stable) ++result_.moving;
+        if (!moves && span.stage == port::MoveStage::stable) {
             span.layout = static_cast<std::uint32_t>(state_.move.former.size());
             return;
         }
@@ -84,7 +84,7 @@ private:
         for (ring::Placement* placement : placements_)
             for (const NodeId node : placement->holders(span.first, true)) holders.insert(node);
         switch (span.stage) {
-            case port::MoveStage::settled:
+            case port::MoveStage::stable:
                 if (!state_.move.paused && keeps_all_copies(span) &&
                     joint_ < std::max(joint_most, catalogue_.ring()->claims.size() / joint_part) &&
                     all_ready(holders, span.term)) {
@@ -95,19 +95,19 @@ private:
             case port::MoveStage::joint:
                 if (all_proven(holders, span.term)) {
                     const bool goes_on = keeps_all_copies(span);
-                    span.stage = goes_on ? port::MoveStage::switched : port::MoveStage::settled;
+                    span.stage = goes_on ? port::MoveStage::switched : port::MoveStage::stable;
                     if (!goes_on) span.towards = port::RingSpan::wanted;
                 }
                 // Fall back to the old replicas if the comparison is stuck. A move that a later plan has superseded
                 // must wait for the comparison instead, because its new replicas may already have served reads.
                 else if (span.towards == port::RingSpan::wanted && (give_up_joint_ || !all_up(holders)))
-                    span.stage = port::MoveStage::settled;
+                    span.stage = port::MoveStage::stable;
                 return;
             case port::MoveStage::switched:
                 if (!all_know(holders, span.term)) return;
                 span.layout = static_cast<std::uint32_t>(state_.move.next_of(span));
                 span.towards = port::RingSpan::wanted;
-                span.stage = port::MoveStage::settled;
+                span.stage = port::MoveStage::stable;
                 return;
         }
     }
@@ -203,12 +203,12 @@ private:
         constexpr const char* in_order = "a partition passes through the stages of a move in order";
         const Token token = after.first;
         if (before.stage == Stage::switched) {
-            kit::invariant(after.stage == Stage::settled && after.layout == state_.move.next_of(before), in_order);
+            kit::invariant(after.stage == Stage::stable && after.layout == state_.move.next_of(before), in_order);
             kit::invariant(owners_have_reached(before, token, &MemberReport::epoch),
                            "former owners are released only after all owners know of the switch");
         } else if (after.layout != before.layout) {
             // Only a partition that keeps its replicas in every table may skip the stages.
-            kit::invariant(before.stage == Stage::settled && after.stage == Stage::settled, in_order);
+            kit::invariant(before.stage == Stage::stable && after.stage == Stage::stable, in_order);
             for (const ring::Placement* placement : placements_)
                 kit::invariant(std::ranges::is_permutation(owners_in(*placement, before.layout, token),
                                                            owners_in(*placement, after.layout, token)),
@@ -243,8 +243,8 @@ private:
 
 }  // namespace
 
-StepResult take_steps(ledger::Agreed& state, const ring::Replicators& replicators, const MemberReports& reports,
-                      bool give_up_joint) {
+StepResult advance_moves(ledger::Agreed& state, const ring::Replicators& replicators, const MemberReports& reports,
+                         bool give_up_joint) {
     if (!state.move.any()) return {};
     return Stepper(state, replicators, reports, give_up_joint).run();
 }

@@ -1,9 +1,9 @@
 // The stages through which a partition moves from its old replicas to its new ones during a rebalancing.
 //
-//   settled on an old ring      The new replicas are sent the data, but serve no requests yet.
+//   stable on an old ring       The new replicas are sent the data, but serve no requests yet.
 //   joint                       Writes need a quorum of both sets of replicas, which anti-entropy compares.
 //   switched                    Writes still need both quorums, but reads go to the new replicas.
-//   settled on the target ring  The old replicas are no longer needed.
+//   stable on the target ring   The old replicas are no longer needed.
 //
 // Each step takes one epoch, and can advance any number of partitions. A partition's *term* is the epoch of its last
 // step. Reads switch only after the old and new replicas were verified in sync in the joint stage. No write can escape
@@ -43,7 +43,7 @@ struct StepResult {
 /// Advances every moving partition that can take a step now. The caller stores the result as the next epoch if anything
 /// has changed. With `give_up_joint`, partitions in the joint stage whose replicas are not yet verified in sync return
 /// to their old replicas, so that their writes stop needing two quorums.
-StepResult take_steps(ledger::Agreed& state, const ring::Replicators& replicators, const MemberReports& reports,
-                      bool give_up_joint);
+StepResult advance_moves(ledger::Agreed& state, const ring::Replicators& replicators, const MemberReports& reports,
+                         bool give_up_joint);
 
 }  // namespace ashlar::balance

@@ -83,13 +83,13 @@ void RingMover::pump(const port::Turn& turn) {
     const bool give_up_joint = turn.now.steady - since_ > joint_longest;
     auto reports = std::make_shared<const MemberReports>(this->reports());
     ledger::Agreed next = agreed();
-    const StepResult found = take_steps(next, parts_.replicators, *reports, give_up_joint);
+    const StepResult found = advance_moves(next, parts_.replicators, *reports, give_up_joint);
     if (!found.changed) return;
     proposing_ = true;
     parts_.propose(
         turn,
         [this, reports, give_up_joint, base = epoch_](ledger::Agreed& state) -> Result<void> {
-            if (state.epoch() == base && take_steps(state, parts_.replicators, *reports, give_up_joint).changed)
+            if (state.epoch() == base && advance_moves(state, parts_.replicators, *reports, give_up_joint).changed)
                 return {};
             return fail(Code::conflict, "another cluster change was committed first");
         },
@@ -186,7 +186,7 @@ MoveProgress RingMover::progress() const {
     out.plan = state.move.plan;
     // Any node can compute the progress, by trying the next step on a copy of the metadata.
     ledger::Agreed next = state;
-    const StepResult found = take_steps(next, parts_.replicators, reports(), false);
+    const StepResult found = advance_moves(next, parts_.replicators, reports(), false);
     out.waits_for = found.waits_for;
     out.partitions = found.moving;
     out.joint = found.joint;

@@ -253,7 +253,7 @@ void name_replicators(ledger::Agreed& state, const std::string& usual) {
 void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
     const bool was_read_there = span.stage == port::MoveStage::switched || span.towards != port::RingSpan::wanted;
     if (!was_read_there && !gives_up) {
-        span.stage = port::MoveStage::settled;
+        span.stage = port::MoveStage::stable;
         return;
     }
     if (span.towards == port::RingSpan::wanted) span.towards = overtaken;
@@ -299,8 +299,8 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
         steps = std::max(steps, span.term);
         span.term = next;
         if (!may_overtake)
-            span.stage = port::MoveStage::settled;
-        else if (span.stage != port::MoveStage::settled)
+            span.stage = port::MoveStage::stable;
+        else if (span.stage != port::MoveStage::stable)
             overtake(span, overtaken, !wanted.dead.empty());
     }
     drop_unused(move, steps);

@@ -300,7 +300,7 @@ void Proposer::say_accept(const port::Turn& turn) {
     for (; at_.next_voter < at_.voters.size(); ++at_.next_voter) {
         const NodeId voter = at_.voters[at_.next_voter];
         if (voter == self() || at_.round.has_vote(voter)) continue;
-        if (!parts_.budget.take(turn.now.steady, at_.value.size())) {
+        if (!parts_.budget.try_charge(turn.now.steady, at_.value.size())) {
             at_.again = parts_.budget.renewed();
             return;
         }

@@ -133,7 +133,7 @@ void Consensus::give(const port::Turn& turn, NodeId who) {
 }
 
 void Consensus::send_states(const port::Turn& turn) {
-    while (!owed_.empty() && budget_.take(turn.now.steady, encoded_state().size())) {
+    while (!owed_.empty() && budget_.try_charge(turn.now.steady, encoded_state().size())) {
         const NodeId node = owed_.front();
         owed_.pop_front();
         is_owed_.erase(node);

@@ -244,9 +244,9 @@ Result<Agreed> decode_agreed(View bytes) {
     const std::uint8_t kind = found >= 300 ? in.u8() : found == 200 ? kind_moving : std::uint8_t{0};
     const bool moves = kind != 0;
     if (moves)
-        take_move(in, out.ring, out.move, kind == kind_overtaken);
+        read_move(in, out.ring, out.move, kind == kind_overtaken);
     else
-        out.ring = found >= 1000 ? take_compact_ring(in) : take_ring(in);
+        out.ring = found >= 1000 ? read_compact_ring(in) : take_ring(in);
     out.tables = take_tables(in);
     out.last_table = take_u32(in);
     out.origin = in.u64();
@@ -262,13 +262,13 @@ Result<Agreed> decode_agreed(View bytes) {
     if (found >= 800) {
         out.owned_since.value = in.varint();
         out.purged_before.us = in.i64();
-        take_machines(in, out);
+        read_machines(in, out);
     }
     if (found >= 1000) {
         out.is_compact = in.u8() == 1;
         out.recoveries = take_list(in, 19, take_recovery);
     }
-    if (found >= 1100) out.departures = take_departures(in);
+    if (found >= 1100) out.departures = read_departures(in);
     bool holds = in.done() && ring_holds(out.ring) && tables_hold(out) && replicators_hold(out) &&
                  recoveries_hold(out) && out.owned_since <= out.epoch() && out.purged_before.us >= 0 &&
                  out.purged_before.us < kit::SerialEntry::number_max / 4 && out.named_from <= out.epoch() &&

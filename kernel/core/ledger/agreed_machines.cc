@@ -61,7 +61,7 @@ void put_machines(kit::Writer& out, const Agreed& agreed) {
     for (const Member* member : all_places(agreed)) out.varint(member->machine);
 }
 
-void take_machines(kit::Reader& in, Agreed& agreed) {
+void read_machines(kit::Reader& in, Agreed& agreed) {
     agreed.machines = take_list(in, 2, take_text);
     if (!rising(agreed.machines, std::less<>())) in.spoil();
     if (in.u8() == 0) return;

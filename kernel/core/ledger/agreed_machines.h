@@ -19,6 +19,6 @@ bool has_machines(const Agreed& agreed);
 void forget_unused_machines(Agreed& agreed);
 void put_machines(kit::Writer& out, const Agreed& agreed);
 /// Decodes the machines and assigns the members to them. The rings in `agreed` must already have been decoded.
-void take_machines(kit::Reader& in, Agreed& agreed);
+void read_machines(kit::Reader& in, Agreed& agreed);
 
 }  // namespace ashlar::ledger

@@ -22,7 +22,7 @@ bool spans_hold(const port::RingMove& move, Epoch epoch) {
             same.first = span.first;
             if (same == span) return false;  // Adjacent ranges in the same stage must have been merged.
         }
-        const bool changes = span.stage != port::MoveStage::settled;
+        const bool changes = span.stage != port::MoveStage::stable;
         if (span.layout > move.former.size() || (changes && span.layout == move.former.size())) return false;
         const bool overtaken = span.towards != port::RingSpan::wanted;
         if (overtaken && (!changes || span.towards <= span.layout || span.towards >= move.former.size())) return false;
@@ -66,14 +66,14 @@ void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, 
     for (const Member& member : move.leaving) put_member(out, member);
 }
 
-void take_move(kit::Reader& in, Ring& wanted, port::RingMove& move, bool overtaken) {
-    wanted = take_compact_ring(in);
+void read_move(kit::Reader& in, Ring& wanted, port::RingMove& move, bool overtaken) {
+    wanted = read_compact_ring(in);
     const std::uint64_t formers = in.count(8);
     // A ring encoded as differences takes few bytes but much memory, so the number of rings is checked first.
     if (formers > port::RingMove::former_max) in.spoil();
     for (std::uint64_t n = formers; n > 0 && in.ok(); --n) {
         port::FormerRing& former = move.former.emplace_back();
-        former.ring = take_compact_ring(in, &wanted);
+        former.ring = read_compact_ring(in, &wanted);
         former.replication = take_list(in, 3, [](kit::Reader& one) {
             return std::pair{TableId{take_u32(one)}, take_replication(one)};
         });

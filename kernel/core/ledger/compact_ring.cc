@@ -43,7 +43,7 @@ void put_located_members(kit::Writer& out, const std::vector<Member>& members) {
     }
 }
 
-std::vector<Member> take_located_members(kit::Reader& in) {
+std::vector<Member> read_located_members(kit::Reader& in) {
     using Location = std::pair<std::string, std::string>;
     const auto locations = take_list(in, 2, [](kit::Reader& one) { return Location{take_text(one), take_text(one)}; });
     return take_list(in, 10, [&locations](kit::Reader& one) {
@@ -56,7 +56,7 @@ std::vector<Member> take_located_members(kit::Reader& in) {
     });
 }
 
-NodeId take_owner(kit::Reader& in, const std::vector<Member>& members) {
+NodeId read_owner(kit::Reader& in, const std::vector<Member>& members) {
     const std::uint64_t owner = in.varint();
     if (owner < members.size()) return members[owner].node;
     in.spoil();
@@ -78,12 +78,12 @@ void put_differences(kit::Writer& out, const Ring& ring, const Ring& base) {
     }
 }
 
-void take_differences(kit::Reader& in, std::uint64_t count, const Ring& base, Ring& ring) {
+void read_differences(kit::Reader& in, std::uint64_t count, const Ring& base, Ring& ring) {
     ring.claims = base.claims;
     for (std::size_t next = 0; count > 0 && in.ok(); --count) {
         const std::uint64_t skipped = in.varint();
         if (skipped >= ring.claims.size() - next) return in.spoil();
-        ring.claims[next + skipped].owner = take_owner(in, ring.members);
+        ring.claims[next + skipped].owner = read_owner(in, ring.members);
         next += skipped + 1;
     }
 }
@@ -117,21 +117,21 @@ void put_compact_ring(kit::Writer& out, const Ring& ring, const Ring* base) {
     }
 }
 
-Ring take_compact_ring(kit::Reader& in, const Ring* base) {
+Ring read_compact_ring(kit::Reader& in, const Ring* base) {
     Ring out;
     out.epoch.value = in.varint();
-    out.members = take_located_members(in);
+    out.members = read_located_members(in);
     const std::uint64_t claims = in.count(1);
     const std::uint8_t form = in.u8();
     if (form == claims_that_differ && base != nullptr) {
-        take_differences(in, claims, *base, out);
+        read_differences(in, claims, *base, out);
         return out;
     }
     const Token width = claims < 2 ? 0 : ~Token{0} / claims + 1;
     out.claims.reserve(claims);
     for (std::uint64_t i = 0; i < claims && in.ok(); ++i) {
         const Token first = form == claims_of_equal_length ? width * i : in.u64();
-        out.claims.push_back(Claim{first, take_owner(in, out.members)});
+        out.claims.push_back(Claim{first, read_owner(in, out.members)});
     }
     return out;
 }

@@ -28,6 +28,6 @@ private:
 /// Encodes a ring. If `base` has the same partitions, only those that are assigned differently are written.
 void put_compact_ring(kit::Writer& out, const Ring& ring, const Ring* base = nullptr);
 /// Decodes what put_compact_ring() wrote, or marks the reader as failed. The caller validates the ring.
-Ring take_compact_ring(kit::Reader& in, const Ring* base = nullptr);
+Ring read_compact_ring(kit::Reader& in, const Ring* base = nullptr);
 
 }  // namespace ashlar::ledger

@@ -14,12 +14,12 @@ void note_departures(const Agreed& before, Agreed& next) {
         return;
     }
     constexpr Epoch unknown{~std::uint64_t{0}};
-    const Epoch settled = before.move.finished_in().value_or(unknown);
+    const Epoch last_move_end = before.move.finished_in().value_or(unknown);
     for (const Member& member : before.members()) {
         if (next.member(member.node) != nullptr) continue;
         const bool was_idle =
             before.ring.member(member.node) == nullptr && !std::ranges::binary_search(before.move.dead, member.node);
-        departures.list.push_back({member.node, member.datacentre, was_idle ? settled : unknown, next.epoch()});
+        departures.list.push_back({member.node, member.datacentre, was_idle ? last_move_end : unknown, next.epoch()});
     }
     if (departures.list.size() <= Departures::most) return;
     const auto kept = departures.list.end() - Departures::most;
@@ -38,11 +38,11 @@ void put_departures(kit::Writer& out, const Departures& departures) {
     out.varint(departures.complete_after.value);
 }
 
-Departures take_departures(kit::Reader& in) {
-    const auto take = [](kit::Reader& one) {
+Departures read_departures(kit::Reader& in) {
+    const auto read_departure = [](kit::Reader& one) {
         return Departure{NodeId{one.u64()}, take_text(one), Epoch{one.varint()}, Epoch{one.varint()}};
     };
-    Departures out{take_list(in, 11, take), Epoch{in.varint()}};
+    Departures out{take_list(in, 11, read_departure), Epoch{in.varint()}};
     if (out.list.size() > Departures::most) in.spoil();
     return out;
 }

@@ -31,6 +31,6 @@ struct Departures {
 /// Records in `next` the members that have left since `before`, which is the metadata of the previous epoch.
 void note_departures(const Agreed& before, Agreed& next);
 void put_departures(kit::Writer& out, const Departures& departures);
-Departures take_departures(kit::Reader& in);
+Departures read_departures(kit::Reader& in);
 
 }  // namespace ashlar::ledger

@@ -122,7 +122,7 @@ bool IdentityCheck::has_witness() const {
     });
 }
 
-bool IdentityCheck::lives_elsewhere() const {
+bool IdentityCheck::runs_elsewhere() const {
     const auto told = std::count_if(memories_.begin(), memories_.end(), [this](const auto& one) {
         return one.second.signs >= signs_enough && one.second.entry.background_at != self_.background_at;
     });
@@ -148,7 +148,7 @@ bool IdentityCheck::over(Instant now) const {
     const Memory* memory = latest();
     const bool may_live =
         found == Finding::elsewhere || (found == Finding::older && memory->entry.background_at != self_.background_at);
-    return !may_live || lives_elsewhere() || now - std::max(first_heard_, sign_) >= sign_most;
+    return !may_live || runs_elsewhere() || now - std::max(first_heard_, sign_) >= sign_most;
 }
 
 /// If two processes announce the same incarnation, each member remembers the one that it heard first. Both processes
@@ -176,7 +176,7 @@ Result<RememberedIdentity> IdentityCheck::past() const {
     out.last_run = last_run_;
     const Finding found = finding();
     const Memory* memory = latest();
-    if (lives_elsewhere()) {
+    if (runs_elsewhere()) {
         out.duplicate_at = duplicate_at_.empty() ? memory->entry.background_at : duplicate_at_;
         return out;
     }

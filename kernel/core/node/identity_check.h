@@ -74,7 +74,7 @@ private:
     bool is_later(const Memory& memory) const;
     Finding finding() const;
     const Memory* latest() const;
-    bool lives_elsewhere() const;
+    bool runs_elsewhere() const;
     bool is_complete() const { return memories_.size() + 1 >= state_.agreed.members().size(); }
     /// Whether any answer is from a member that is running, as opposed to one that is also just starting.
     bool has_witness() const;

@@ -19,7 +19,7 @@ namespace ashlar::port {
 
 /// The stage that a partition has reached in its move to the wanted ring.
 enum class MoveStage : std::uint8_t {
-    settled,   ///< The current replicas serve reads and writes. Any next replicas are being sent the data.
+    stable,    ///< The current replicas serve reads and writes. Any next replicas are being sent the data.
     joint,     ///< Writes need a quorum of both the current and the next replicas. Reads go to the current ones.
     switched,  ///< Writes still need both quorums, but reads go to the next replicas.
 };
@@ -38,7 +38,7 @@ struct RingSpan {
 
     Token first = 0;
     std::uint32_t layout = 0;  ///< The ring now in force: an index into RingMove::former, or one past its end.
-    MoveStage stage = MoveStage::settled;
+    MoveStage stage = MoveStage::stable;
     Epoch term;  ///< The epoch in which the replicas or the stage of these partitions last changed.
     /// The ring to which the partitions are moving. It is `wanted`, or an index into RingMove::former if a later plan
     /// has superseded their destination. Such partitions finish their current move first.

@@ -102,7 +102,7 @@ private:
     const Walk& walk_in(std::size_t layout, Token token);
     std::span<const NodeId> owners_in(std::size_t layout, Token token);
     Result<std::shared_ptr<const Needs>> needs_in(std::size_t layout, const Consistency& consistency);
-    bool is_joint(const port::RingSpan& span) const { return span.stage != port::MoveStage::settled; }
+    bool is_joint(const port::RingSpan& span) const { return span.stage != port::MoveStage::stable; }
     bool same_owners(std::size_t a, std::size_t b);
 
     std::shared_ptr<const Topology> topology_;

@@ -50,7 +50,7 @@ Topology::Topology(std::shared_ptr<const Ring> ring, std::string replicator)
     // A node has no partitions until its cluster has formed.
     kit::invariant(ring_->claims.empty() || covers_all_tokens(ring_->claims), ring_is_covered);
     cuts_ = std::make_shared<const std::vector<Token>>(cuts_of(layouts_, move_));
-    move_.spans.push_back(port::RingSpan{0, 0, port::MoveStage::settled, ring_->epoch});
+    move_.spans.push_back(port::RingSpan{0, 0, port::MoveStage::stable, ring_->epoch});
 }
 
 Topology::Topology(const Ring& wanted, std::vector<Member> members, port::RingMove move, std::string replicator)

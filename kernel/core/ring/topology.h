@@ -41,7 +41,7 @@ public:
     const std::string& replicator(std::size_t layout) const {
         return layout < move_.former.size() ? move_.former[layout].replicator : replicator_;
     }
-    /// Returns the range around a token and its rebalancing stage. Without rebalancing, the stage is always `settled`.
+    /// Returns the range around a token and its rebalancing stage. Without rebalancing, the stage is always `stable`.
     const port::RingSpan& span_of(Token token) const;
     /// Returns the index of the ring to which a token range is moving.
     std::size_t next_layout(const port::RingSpan& span) const { return move_.next_of(span); }

@@ -42,7 +42,7 @@ bool PastActors::has_many_actors(const Place& partition, View entry) {
     return true;
 }
 
-std::vector<PastActors::Place> PastActors::take_due(Instant now) {
+std::vector<PastActors::Place> PastActors::pick_due(Instant now) {
     std::vector<Place> out;
     if (!ended_before(now)) return out;
     for (auto& [place, wanted] : wanted_) {

@@ -40,7 +40,7 @@ public:
     bool has_many_actors(const Place& partition, View entry);
 
     /// Returns the partitions whose replicas should be compared now, so that old writer IDs can be dropped there.
-    std::vector<Place> take_due(Instant now);
+    std::vector<Place> pick_due(Instant now);
     /// Whether a comparison of this partition should also poll the members that are not its replicas.
     bool wants_proof(const Place& partition) const {
         const auto wanted = wanted_.find(partition);

@@ -57,8 +57,9 @@ std::uint64_t fingerprint_of(const RequestId& request, bool remove, View value) 
 
 std::uint64_t RequestRecord::hash_of(const Dot& dot) {
     // The multipliers are odd, so that every field affects the highest bits, which are the ones that are kept.
-    const std::uint64_t life = std::uint64_t{dot.actor.incarnation} << 32 | dot.actor.slice;
-    const std::uint64_t actor = (dot.actor.node.value * 0xff51afd7ed558ccd + life) * 0xc4ceb9fe1a85ec53;
+    const std::uint64_t incarnation_and_slice = std::uint64_t{dot.actor.incarnation} << 32 | dot.actor.slice;
+    const std::uint64_t actor =
+        (dot.actor.node.value * 0xff51afd7ed558ccd + incarnation_and_slice) * 0xc4ceb9fe1a85ec53;
     return (((actor ^ (actor >> 32)) + dot.counter) * 0x9e3779b97f4a7c15) >> (64 - dot_bits);
 }
 

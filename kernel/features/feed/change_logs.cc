@@ -41,7 +41,7 @@ std::uint64_t ChangeLogs::draw() {
 }
 
 void ChangeLogs::open(const ledger::Agreed& state) {
-    for (auto& [table, saved] : files_ != nullptr ? files_->taken() : LogFiles::Logs{}) {
+    for (auto& [table, saved] : files_ != nullptr ? files_->take_recovered() : LogFiles::Logs{}) {
         const bool is_worn = saved.runs.size() >= log_runs_most;
         bytes_ += logs_.emplace(table, Kept{ChangeLog(draw(), std::move(saved)), {}}).first->second.log.bytes();
         if (is_worn) drop_log(table);

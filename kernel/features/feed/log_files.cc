@@ -74,19 +74,19 @@ LogFiles::Logs decode_seal(View bytes, const ledger::State& last) {
 
 }  // namespace
 
-Result<void> LogFiles::take(const ledger::State& last, bool is_data_kept) {
+Result<void> LogFiles::recover(const ledger::State& last, bool is_data_kept) {
     const auto in_directory = [](const Error& error) { return fail(error.code, directory + ": " + error.detail); };
     const auto names = disk_.list(directory);
     if (!names) return names.error().code == Code::not_found ? Result<void>{} : in_directory(names.error());
     if (std::ranges::binary_search(*names, seal_name)) {
         if (const auto seal = read_file(seal_name, seal_bytes_max); seal && last.clean && is_data_kept)
-            taken_ = decode_seal(*seal, last);
+            recovered_ = decode_seal(*seal, last);
         if (auto removed = disk_.remove(path_of(seal_name)); !removed) return in_directory(removed.error());
     }
     // Syncs even if there was no seal, because an earlier start may have removed it without making that durable.
     if (auto synced = disk_.sync_directory(directory); !synced) return in_directory(synced.error());
     std::set<std::string> kept{seal_name};
-    for (const auto& [table, log] : taken_)
+    for (const auto& [table, log] : recovered_)
         for (const Segment& segment : log.segments) kept.insert(segment_name(table, segment.first));
     for (const std::string& name : *names)
         if (!kept.contains(name)) (void)disk_.remove(path_of(name));

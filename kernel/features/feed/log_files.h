@@ -24,9 +24,9 @@ public:
     /// Reads and removes the seal, and removes all files that it does not list. Call this after node::prepare and
     /// before node::start_incarnation. `is_data_kept` says whether the engine keeps its data over a restart. It fails
     /// only if the seal cannot be removed.
-    Result<void> take(const ledger::State& last, bool is_data_kept);
-    /// Hands over the logs that take() has found.
-    Logs taken() { return std::exchange(taken_, {}); }
+    Result<void> recover(const ledger::State& last, bool is_data_kept);
+    /// Hands over the logs that recover() has found.
+    Logs take_recovered() { return std::exchange(recovered_, {}); }
 
     Result<void> write(TableId table, const Segment& segment);
     /// Reads a segment's file. Fails with corrupt if its contents differ from what was written.
@@ -40,7 +40,7 @@ private:
     Result<Bytes> read_file(const std::string& name, std::uint64_t bytes_max);
 
     Disk& disk_;
-    Logs taken_;
+    Logs recovered_;
 };
 
 }  // namespace ashlar::feed

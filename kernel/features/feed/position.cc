@@ -17,7 +17,7 @@ constexpr bool Position::*position_flags[] = {&Position::is_local, &Position::wa
                                               &Position::needs_snapshot, &Position::is_behind,
                                               &Position::snapshot_first};
 
-LogCursor take_cursor(kit::Reader& in, bool is_extended) {
+LogCursor read_cursor(kit::Reader& in, bool is_extended) {
     LogCursor log{NodeId{in.u64()}};
     const std::uint8_t state = in.u8();
     if (state > static_cast<std::uint8_t>(LogCursor::State::repaired)) in.spoil();
@@ -97,7 +97,7 @@ Result<Position> decode_position(View bytes) {
     out.epoch.value = in.varint();
     out.lost_logs = static_cast<std::uint32_t>(std::min<std::uint64_t>(in.varint(), UINT16_MAX));
     for (std::uint64_t logs = in.count(cursor_bytes_least); logs > 0 && in.ok(); --logs) {
-        out.logs.push_back(take_cursor(in, format == position_format));
+        out.logs.push_back(read_cursor(in, format == position_format));
         if (out.logs.size() > 1 && out.logs.end()[-2].node >= out.logs.back().node) in.spoil();
     }
     if (flags == 1) out.snapshot = Snapshot{{in.u64(), Bytes(in.blob())}, Epoch{in.varint()}};

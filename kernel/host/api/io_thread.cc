@@ -18,7 +18,7 @@
 
 namespace ashlar::host {
 
-void IoBatch::take(IoBatch& from) {
+void IoBatch::append_from(IoBatch& from) {
     if (empty()) return std::swap(*this, from);
     pieces.insert(pieces.end(), from.pieces.begin(), from.pieces.end());
     bytes.append(from.bytes);
@@ -77,7 +77,7 @@ void IoThread::hand_over(IoBatch& orders) {
     bool sleeps = false;
     {
         const std::lock_guard guard(lock_);
-        to_thread_.take(orders);
+        to_thread_.append_from(orders);
         sleeps = std::exchange(is_waiting_, false);
     }
     if (sleeps) ring();
@@ -87,7 +87,7 @@ void IoThread::fetch(IoBatch& news) {
     bool sleeps = false;
     {
         const std::lock_guard guard(lock_);
-        news.take(to_loop_);
+        news.append_from(to_loop_);
         sleeps = std::exchange(wants_room_, false) && std::exchange(is_waiting_, false);
     }
     if (sleeps) ring();
@@ -100,7 +100,7 @@ void IoThread::run() {
         bool may_wait = false;
         {
             const std::lock_guard guard(lock_);
-            if (has_news) to_loop_.take(news_);
+            if (has_news) to_loop_.append_from(news_);
             wants_room_ = !listed_.empty() && to_loop_.bytes.size() >= io_batch_bytes;
             may_wait = is_waiting_ = to_thread_.empty() && !is_ending_ && (listed_.empty() || wants_room_);
         }
@@ -110,7 +110,7 @@ void IoThread::run() {
         std::size_t room = 0;
         {
             const std::lock_guard guard(lock_);
-            orders_.take(to_thread_);
+            orders_.append_from(to_thread_);
             is_waiting_ = false;
             is_ending = is_ending_;
             room = io_batch_bytes - std::min(to_loop_.bytes.size(), io_batch_bytes);

@@ -76,7 +76,7 @@ struct IoBatch {
         bytes.append(more);
     }
     /// Appends the messages of `from` and leaves it empty.
-    void take(IoBatch& from);
+    void append_from(IoBatch& from);
     /// Empties the batch. Its buffer is kept for reuse, unless a burst has made it large.
     void clear();
     bool empty() const { return pieces.empty(); }

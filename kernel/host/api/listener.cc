@@ -180,7 +180,7 @@ Bytes& Listener::plain_scratch() {
 }
 
 void Listener::tell(const Connection& connection, View why) {
-    if (shared_.security != nullptr) shared_.security->tell(connection.address(), name_, why);
+    if (shared_.security != nullptr) shared_.security->log_connection_warning(connection.address(), name_, why);
 }
 
 bool Listener::keep_proven(Connection& connection) {

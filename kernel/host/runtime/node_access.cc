@@ -28,7 +28,7 @@ void NodeAccess::serve(access::Guard& guard, std::function<void()> revoked) {
 
 void NodeAccess::check_each_second() {
     timer_.after(seconds(1), [this] {
-        if (security_.take_node_expiry()) revoked_();
+        if (security_.poll_node_expiry()) revoked_();
         if (log_.audit_problem().empty() == guard_->own().audit_fails) update_guard();
         log_.check_audit_file();
         check_each_second();

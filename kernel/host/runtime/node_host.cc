@@ -119,7 +119,7 @@ Result<void> NodeHost::open_engine() {
                        "in a cluster, anti-entropy now restores them from the other replicas");
     }
     const bool is_data_kept = engine_kept_ != node::EngineKeeps::nothing;
-    if (auto taken = feed_files_.take(ledger_.state(), is_data_kept); !taken) return taken;
+    if (auto recovered = feed_files_.recover(ledger_.state(), is_data_kept); !recovered) return recovered;
     return is_data_kept ? trees_.load(ledger_.state(), plugins_.engine()) : trees_.remove();
 }
 

@@ -122,7 +122,7 @@ void PortSecurity::watch_node_expiry(const ProvenPeer& peer) {
     if (!next_node_expiry_ || at < *next_node_expiry_) next_node_expiry_ = at;
 }
 
-bool PortSecurity::take_node_expiry() {
+bool PortSecurity::poll_node_expiry() {
     if (!next_node_expiry_ || reactor_.now().wall < *next_node_expiry_) return false;
     next_node_expiry_.reset();
     return true;
@@ -146,7 +146,7 @@ std::optional<Error> PortSecurity::lapsed(const TlsSession& session, Duration gr
                                                 "' was issued by '", it.issuer, "'. ", advice_.for_client(it.name)));
 }
 
-void PortSecurity::tell(const boost::asio::ip::address& address, View port, View what) {
+void PortSecurity::log_connection_warning(const boost::asio::ip::address& address, View port, View what) {
     const std::string from = address.to_string();
     if (!is_due(next_address_warning_, from, warning_interval)) return;
     log_.write_fields(LogLevel::warn, kit::text("connection from ", from, " to ", port, ": ", what),

@@ -80,7 +80,7 @@ public:
     std::optional<Error> revoked_node(const TlsSession& session);
     /// Returns true if the grace period of a connected node's expired certificate may have ended since the last call.
     /// The caller must then check every connection to another node with revoked_node().
-    bool take_node_expiry();
+    bool poll_node_expiry();
     /// Returns the current identity of the peer. A peer whose certificate has expired or is no longer trusted is
     /// anonymous, as it would be on a new connection.
     port::User user_of(const TlsSession& session, const boost::asio::ip::address& from);
@@ -99,7 +99,7 @@ public:
     /// Sets a callback that is called for every client that authenticates from now on.
     void on_user(std::function<void(const port::User&)> connected) { connected_ = std::move(connected); }
     /// Logs a warning about a connection, at most once a minute for each address.
-    void tell(const boost::asio::ip::address& address, View port, View what);
+    void log_connection_warning(const boost::asio::ip::address& address, View port, View what);
     /// Authenticates a peer as a node (see proven_node) and returns its name. Logs a warning if its certificate has
     /// expired but is still accepted.
     Result<std::string> node_of(const ProvenPeer& peer);

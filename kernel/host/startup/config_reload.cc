@@ -73,14 +73,14 @@ void ConfigReload::end() {
     auto read = reading_.get();
     const std::string mistake = read ? std::string() : read.error().detail;
     if (read)
-        take(*read);
+        apply_settings(*read);
     else
         log_.write(LogLevel::error, "the configuration could not be reloaded, so nothing was changed: " + mistake);
     if (is_asked_again_) return begin();
     handlers_.ended(mistake);
 }
 
-void ConfigReload::take(Read& again) {
+void ConfigReload::apply_settings(Read& again) {
     Setup& read = again.setup;
     for (const std::string& warning : read.warnings) log_.write(LogLevel::warn, warning);
     (void)share_descriptors(read.config, descriptors_, running_.clustered);

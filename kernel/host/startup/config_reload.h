@@ -43,7 +43,7 @@ private:
         Keys keys;
     };
     Result<Read> read(const PluginRegistry& registry) const;
-    void take(Read& again);
+    void apply_settings(Read& again);
 
     const Flags& flags_;
     Setup& running_;

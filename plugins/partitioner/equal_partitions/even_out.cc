@@ -102,7 +102,7 @@ private:
         std::swap(owners_[a], owners_[b]);
         return is_good(before, after, weights_[a] - weights_[b]);
     }
-    bool can_take(std::size_t claim, std::uint32_t taker) {
+    bool can_acquire(std::size_t claim, std::uint32_t taker) {
         const Fit before = fit(claim);
         const std::uint32_t giver = std::exchange(owners_[claim], taker);
         const Fit after = fit(claim);
@@ -140,7 +140,7 @@ private:
             if (taker == owners_[claim] || share_[taker] == 0) continue;
             if (held_[taker].size() * 4 >= std::size_t{quota_[taker]} * 5) continue;
             const std::uint64_t busier = busier_after(claim, taker, weights_[claim]);
-            if (busier >= best.busier || !can_take(claim, taker)) continue;
+            if (busier >= best.busier || !can_acquire(claim, taker)) continue;
             best = {claim, claim, taker, busier};
         }
     }

@@ -70,7 +70,7 @@ public:
         }
         while (!growing.empty()) {
             const auto emptiest = std::ranges::min_element(growing, {}, [this](auto one) { return fullness(one); });
-            if (!take_more(*emptiest)) growing.erase(emptiest);
+            if (!acquire_best_run(*emptiest)) growing.erase(emptiest);
         }
         return owners();
     }
@@ -162,7 +162,7 @@ private:
     std::uint64_t draw() { return kit::hash64({}, ++draws_); }
 
     /// Lets a node take the run, or the part of one, that improves the balance most. Returns false if there is none.
-    bool take_more(std::uint32_t taker) {
+    bool acquire_best_run(std::uint32_t taker) {
         // Stop at 99.5% of the fair share. Also cap the moves, since two nodes could trade partitions for ever.
         if (fullness(taker) >= 995 || ends_[taker].size() >= owners().size()) return false;
         const auto lacking = static_cast<std::size_t>(fair_[taker] / fraction - holdings_.held(taker));

@@ -137,31 +137,33 @@ private:
     }
 
     /// Passes each metric's name in `ashlar status`, its value, its Prometheus name and its help text.
-    void each_metric(const std::function<void(View, std::uint64_t, View, View)>& take) const {
+    void each_metric(const std::function<void(View, std::uint64_t, View, View)>& on_metric) const {
         const auto files = database_->summary();
         for (std::size_t level = 0; level < files->levels.size(); ++level) {
             const std::string label = kit::text("{level=\"", level, "\"}");
-            take(kit::text("level_", level, "_tables"), files->levels[level].files, "ashlar_rocksdb_tables" + label,
-                 "Number of SSTables.");
-            take(kit::text("level_", level, "_bytes"), files->levels[level].bytes, "ashlar_rocksdb_table_bytes" + label,
-                 "Size of the SSTables.");
+            on_metric(kit::text("level_", level, "_tables"), files->levels[level].files,
+                      "ashlar_rocksdb_tables" + label, "Number of SSTables.");
+            on_metric(kit::text("level_", level, "_bytes"), files->levels[level].bytes,
+                      "ashlar_rocksdb_table_bytes" + label, "Size of the SSTables.");
         }
         const JobCounts& counts = database_->counts();
-        take("frozen_memtables", writer_.memtables().frozen_count(), "ashlar_rocksdb_frozen_memtables",
-             "Memtables waiting to be flushed.");
-        take("flushes", counts.flushes, "ashlar_rocksdb_flushes_total", "Memtable flushes.");
-        take("flushed_bytes", counts.flushed_bytes, "ashlar_rocksdb_flushed_bytes_total", "Bytes written by flushes.");
-        take("compactions", counts.compactions, "ashlar_rocksdb_compactions_total", "Compactions.");
-        take("pending_compaction_bytes", database_->property(rocksdb::DB::Properties::kEstimatePendingCompactionBytes),
-             "ashlar_rocksdb_pending_compaction_bytes",
-             "RocksDB's estimate of how much it has to rewrite to bring all levels within their target sizes.");
-        take("block_cache_bytes", database_->cache_bytes(), "ashlar_rocksdb_block_cache_bytes",
-             "Memory in use by the block cache.");
-        take("index_bytes", files->index_bytes, "ashlar_rocksdb_index_bytes",
-             "Memory in use by the indexes and Bloom filters of the SSTables.");
-        take("snapshots", database_->property(rocksdb::DB::Properties::kNumSnapshots), "ashlar_rocksdb_snapshots",
-             "Snapshots in use.");
-        take("log_syncs", syncs_, "ashlar_rocksdb_log_syncs_total", "Syncs of the commit log.");
+        on_metric("frozen_memtables", writer_.memtables().frozen_count(), "ashlar_rocksdb_frozen_memtables",
+                  "Memtables waiting to be flushed.");
+        on_metric("flushes", counts.flushes, "ashlar_rocksdb_flushes_total", "Memtable flushes.");
+        on_metric("flushed_bytes", counts.flushed_bytes, "ashlar_rocksdb_flushed_bytes_total",
+                  "Bytes written by flushes.");
+        on_metric("compactions", counts.compactions, "ashlar_rocksdb_compactions_total", "Compactions.");
+        on_metric("pending_compaction_bytes",
+                  database_->property(rocksdb::DB::Properties::kEstimatePendingCompactionBytes),
+                  "ashlar_rocksdb_pending_compaction_bytes",
+                  "RocksDB's estimate of how much it has to rewrite to bring all levels within their target sizes.");
+        on_metric("block_cache_bytes", database_->cache_bytes(), "ashlar_rocksdb_block_cache_bytes",
+                  "Memory in use by the block cache.");
+        on_metric("index_bytes", files->index_bytes, "ashlar_rocksdb_index_bytes",
+                  "Memory in use by the indexes and Bloom filters of the SSTables.");
+        on_metric("snapshots", database_->property(rocksdb::DB::Properties::kNumSnapshots), "ashlar_rocksdb_snapshots",
+                  "Snapshots in use.");
+        on_metric("log_syncs", syncs_, "ashlar_rocksdb_log_syncs_total", "Syncs of the commit log.");
     }
 
     const Tuning tuning_;

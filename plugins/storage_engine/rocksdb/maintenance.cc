@@ -132,7 +132,7 @@ std::unique_ptr<Work> Maintenance::compact(WallTime now) {
 std::unique_ptr<Work> Maintenance::sweep(std::uint64_t budget_bytes, WallTime now) {
     if (!sweep_) {
         if (is_recent(sweeps_checked_at_, check_interval, now)) return nullptr;
-        const std::optional<TableId> table = schedule_.take_due(writer_.usage(), now);
+        const std::optional<TableId> table = schedule_.pick_due(writer_.usage(), now);
         if (!table) {
             sweeps_checked_at_ = now;
             return nullptr;

@@ -40,7 +40,7 @@ Result<void> Sweep::read(const Snapshot& snapshot, const Joiner& joiner, const P
     return {};
 }
 
-std::optional<TableId> SweepSchedule::take_due(const Usage& usage, WallTime now) {
+std::optional<TableId> SweepSchedule::pick_due(const Usage& usage, WallTime now) {
     std::erase_if(tables_, [&](const auto& table) { return !usage.contains(table.first); });
     std::optional<TableId> due;
     for (const auto& [id, counts] : usage) {

@@ -39,7 +39,7 @@ public:
     explicit SweepSchedule(Duration interval) : interval_(interval) {}
 
     /// Returns a table that is due for a sweep, if any. That table is not due again until its next interval has passed.
-    std::optional<TableId> take_due(const Usage& usage, WallTime now);
+    std::optional<TableId> pick_due(const Usage& usage, WallTime now);
     /// Records a finished sweep. If it saved less than 1% of the bytes that it read, the table's interval doubles.
     void record(const Sweep& sweep);
 

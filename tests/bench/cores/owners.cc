@@ -22,36 +22,36 @@ struct Value {
     const Value& operator[](std::uint64_t field) const { return parts.at(fields.at(field)); }
 };
 
-View take(View& bytes, std::size_t count) {
+View read_bytes(View& bytes, std::size_t count) {
     if (count > bytes.size()) throw std::runtime_error("the answer to `ring` ends too early");
     const View out = bytes.substr(0, count);
     bytes.remove_prefix(count);
     return out;
 }
 
-std::uint64_t take_number(View& bytes, std::size_t count) {
+std::uint64_t read_number(View& bytes, std::size_t count) {
     std::uint64_t out = 0;
-    for (const char byte : take(bytes, count)) out = out << 8 | static_cast<unsigned char>(byte);
+    for (const char byte : read_bytes(bytes, count)) out = out << 8 | static_cast<unsigned char>(byte);
     return out;
 }
 
 enum Type : std::uint8_t { stop = 0, boolean = 2, i32 = 8, i64 = 10, binary = 11, structure = 12, list = 15 };
 
-Value take_value(View& bytes, std::uint64_t type) {
+Value read_value(View& bytes, std::uint64_t type) {
     Value out;
     if (type == boolean || type == i32 || type == i64) {
-        out.number = take_number(bytes, type == boolean ? 1 : type == i32 ? 4 : 8);
+        out.number = read_number(bytes, type == boolean ? 1 : type == i32 ? 4 : 8);
     } else if (type == binary) {
-        out.text = take(bytes, take_number(bytes, 4));
+        out.text = read_bytes(bytes, read_number(bytes, 4));
     } else if (type == structure) {
-        for (std::uint64_t of_field; (of_field = take_number(bytes, 1)) != stop;) {
-            out.fields[take_number(bytes, 2)] = out.parts.size();
-            out.parts.push_back(take_value(bytes, of_field));
+        for (std::uint64_t of_field; (of_field = read_number(bytes, 1)) != stop;) {
+            out.fields[read_number(bytes, 2)] = out.parts.size();
+            out.parts.push_back(read_value(bytes, of_field));
         }
     } else if (type == list) {
-        const std::uint64_t of_items = take_number(bytes, 1);
-        for (std::uint64_t left = take_number(bytes, 4); left > 0; --left)
-            out.parts.push_back(take_value(bytes, of_items));
+        const std::uint64_t of_items = read_number(bytes, 1);
+        for (std::uint64_t left = read_number(bytes, 4); left > 0; --left)
+            out.parts.push_back(read_value(bytes, of_items));
     } else {
         throw std::runtime_error("the answer to `ring` has Thrift type " + std::to_string(type));
     }
@@ -69,13 +69,13 @@ Value ask_ring(std::uint16_t port) {
     bool whole = ::send(socket, call.data(), call.size(), MSG_NOSIGNAL) > 0 &&
                  ::recv(socket, frame.data(), frame.size(), MSG_WAITALL) == 4;
     View bytes = frame;
-    frame.resize(take_number(bytes, 4));
+    frame.resize(read_number(bytes, 4));
     whole = whole && ::recv(socket, frame.data(), frame.size(), MSG_WAITALL) == static_cast<ssize_t>(frame.size());
     ::close(socket);
     if (!whole) throw std::runtime_error("the node at port " + std::to_string(port) + " did not tell its ring");
     bytes = frame;
-    take(bytes, head_bytes);
-    return take_value(bytes, structure)[0];
+    read_bytes(bytes, head_bytes);
+    return read_value(bytes, structure)[0];
 }
 
 }  // namespace

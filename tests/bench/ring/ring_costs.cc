@@ -114,7 +114,7 @@ private:
         balance::MemberReports reports;
         for (const Member& member : state_.members()) reports[member.node] = {{}, true, state_.epoch(), state_.epoch()};
         ledger::Agreed next = state_;
-        balance::take_steps(next, replicators_, reports, false);
+        balance::advance_moves(next, replicators_, reports, false);
         return next;
     }
 

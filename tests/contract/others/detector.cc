@@ -33,11 +33,11 @@ public:
         const auto known = peers_.find(id);
         if (known == peers_.end()) return;
         Peer& peer = known->second;
-        bool lives = evidence.alive && evidence.channel != Channel::word;
-        if (evidence.channel == Channel::gossip) lives = evidence.heartbeat > peer.heartbeat;
-        if (flaw_ == "believes_echoes" && evidence.channel == Channel::gossip) lives = true;
-        if (flaw_ == "believes_hearsay" && evidence.channel == Channel::word) lives = evidence.alive;
-        if (!lives) return;
+        bool is_alive = evidence.alive && evidence.channel != Channel::word;
+        if (evidence.channel == Channel::gossip) is_alive = evidence.heartbeat > peer.heartbeat;
+        if (flaw_ == "believes_echoes" && evidence.channel == Channel::gossip) is_alive = true;
+        if (flaw_ == "believes_hearsay" && evidence.channel == Channel::word) is_alive = evidence.alive;
+        if (!is_alive) return;
         peer.heartbeat = std::max(peer.heartbeat, evidence.heartbeat);
         peer.heard = now;
         if (peer.down && ++peer.signs >= heartbeats_) peer = Peer{peer.incarnation, now, now, peer.heartbeat};

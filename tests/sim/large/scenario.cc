@@ -17,7 +17,7 @@ constexpr Duration poll_interval = milliseconds(10);
 /// The nodes start at even intervals within this time.
 constexpr Duration start_spread = seconds(2);
 /// How long the run waits after the ring has formed, so that gossip about the start reaches every node.
-constexpr Duration settling_time = seconds(10);
+constexpr Duration warm_up_time = seconds(10);
 
 port::CreateTable table_named(const std::string& name) {
     return {port::Table{kit::unsaid_table(), {}, name}};
@@ -58,7 +58,7 @@ Result<void> Scenario::form() {
         "has a ring", [this](Loop& node) { return node.kernel().node().ring().members.size() == options_.nodes; });
     if (!formed) return formed.error();
     report_.duration("until every node has the first ring", Duration{agenda_.now().us}, 60);
-    agenda_.run(agenda_.now() + settling_time);
+    agenda_.run(agenda_.now() + warm_up_time);
     return {};
 }
 

@@ -45,7 +45,7 @@ Focus focus_of(std::uint64_t seed);
 class World {
 public:
     World(std::uint64_t seed, Mistake mistake) : random_(seed), mistake_(mistake), focus_(focus_of(seed)) {
-        ring_ = {1, Ring::Stage::settled, 0b000111, 0};
+        ring_ = {1, Ring::Stage::stable, 0b000111, 0};
         for (int i = 0; i < machines; ++i) {
             skew_[i] = random_.below(200) * tick;
             nodes_.push_back(std::make_unique<Node>(
@@ -144,7 +144,7 @@ private:
         if (rarely(crashes_, 1) && random_.percent(30)) crash_all();
         if (rarely(cuts_, 10) || calm_) cut_links();
         if (rarely(disks_, 1)) replace_disk(random_.below(machines));
-        if (rarely(disks_, 3)) take_photo(random_.below(machines));
+        if (rarely(disks_, 3)) save_disk_copy(random_.below(machines));
         if (rarely(moves_, 10) || random_.percent(1)) change_ring();
         if (rarely(purges_, 20)) any().drop_leftovers();
         if (rarely(purges_, 60)) purge(random_.below(keys));
@@ -317,7 +317,7 @@ private:
                 return;
             }
         switch (ring_.stage) {
-            case Ring::Stage::settled: {
+            case Ring::Stage::stable: {
                 Nodes next = 0;
                 for (const int size = 2 + random_.below(4); std::popcount(next) < size;)
                     next |= bit(random_.below(machines));
@@ -338,7 +338,7 @@ private:
                     favourites_[1] = first_reader();
                     if (random_.percent(50)) deaf_ = ring_.owners;
                 } else if (random_.percent(5)) {
-                    ring_.stage = Ring::Stage::settled;
+                    ring_.stage = Ring::Stage::stable;
                     ring_.next = 0;
                 } else {
                     return;
@@ -347,7 +347,7 @@ private:
             }
             case Ring::Stage::switched:
                 if (mistake_ != Mistake::former_owners_let_go_early && !all(ring_.holders(), knows)) return;
-                ring_ = {ring_.term, Ring::Stage::settled, ring_.next, 0};
+                ring_ = {ring_.term, Ring::Stage::stable, ring_.next, 0};
                 break;
         }
         ring_.owned_since = ++ring_.term;
@@ -363,7 +363,7 @@ private:
     void crash_all() {
         for (int i = 0; i < machines; ++i) crash(i);
     }
-    void take_photo(int node) { photo_ = {node, nodes_[node]->disk()}; }
+    void save_disk_copy(int node) { disk_copy_ = {node, nodes_[node]->disk()}; }
 
     /// Replaces a node's disk, but only while no replica lacks data, so that a majority never loses its data.
     void replace_disk(int node) {
@@ -371,8 +371,8 @@ private:
         for (int i = 0; i < machines; ++i)
             if (is_barred(i)) return;
         Store found;
-        if (mistake_ == Mistake::older_disk_votes && photo_.first == node)
-            return nodes_[node]->replace_disk(photo_.second);
+        if (mistake_ == Mistake::older_disk_votes && disk_copy_.first == node)
+            return nodes_[node]->replace_disk(disk_copy_.second);
         if (mistake_ == Mistake::empty_disk_votes)
             found.ring = nodes_[node]->disk().ring;
         else
@@ -385,7 +385,7 @@ private:
     /// the ring's `purged_before`, this call only raises that time, in a new term.
     void purge(int key) {
         const Entry held = nodes_[std::countr_zero(ring_.owners)]->disk().entries[key];
-        if (ring_.stage != Ring::Stage::settled || held.value != 0 || held.number == 0) return;
+        if (ring_.stage != Ring::Stage::stable || held.value != 0 || held.number == 0) return;
         const bool same =
             all(ring_.owners,
                 [&](const Store& disk) {
@@ -429,7 +429,7 @@ private:
     std::vector<std::unique_ptr<Node>> nodes_;
     std::array<int, machines> skew_{}, barred_{};
     Ring ring_;
-    std::pair<int, Store> photo_{-1, {}};
+    std::pair<int, Store> disk_copy_{-1, {}};
     Client clients_[4];
     Request original_[4];
     std::array<History, keys> histories_;

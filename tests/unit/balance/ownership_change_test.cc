@@ -48,7 +48,7 @@ TEST(OwnershipChange, AddingReplicasToOneTableMarksNoOtherTableAsMissing) {
     now.ring.epoch.value = 2;
     now.tables[1].replication.replicas = 3;
     now.move.former = {port::FormerRing{before.ring, {{TableId{2}, other.replication}}}};
-    now.move.spans = {port::RingSpan{0, 0, port::MoveStage::settled, Epoch{2}}};
+    now.move.spans = {port::RingSpan{0, 0, port::MoveStage::stable, Epoch{2}}};
     EXPECT_EQ(change(3, before, now).to_fill, (std::vector{ledger::Gap{{TableId{2}}, {TokenRange{}}}}));
     EXPECT_TRUE(change(1, before, now).to_fill.empty());
 }
@@ -57,7 +57,7 @@ TEST(OwnershipChange, ANewReplicaFetchesItsDataBeforeReadsSwitchToIt) {
     const ledger::Agreed before = agreed_on({1, 2, 3}, 1);
     ledger::Agreed moving = agreed_on({2, 3}, 2);
     moving.move.former = {port::FormerRing{before.ring, {}}};
-    moving.move.spans = {port::RingSpan{0, 0, port::MoveStage::settled, Epoch{2}}};
+    moving.move.spans = {port::RingSpan{0, 0, port::MoveStage::stable, Epoch{2}}};
     const tables::OwnershipChange planned = change(3, before, moving);
     EXPECT_EQ(planned.to_fill, (std::vector{ledger::Gap{{TableId{1}}, {TokenRange{}}}}));
     EXPECT_FALSE(planned.reads_more);

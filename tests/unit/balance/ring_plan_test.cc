@@ -24,8 +24,8 @@ ledger::Agreed moving_to(const Ring& wanted) {
 /// Advances all partitions to the target ring in a new epoch.
 void step(ledger::Agreed& state) {
     state.ring.epoch.value += 1;
-    state.move.spans = {port::RingSpan{0, static_cast<std::uint32_t>(state.move.former.size()),
-                                       port::MoveStage::settled, state.ring.epoch}};
+    state.move.spans = {port::RingSpan{0, static_cast<std::uint32_t>(state.move.former.size()), port::MoveStage::stable,
+                                       state.ring.epoch}};
 }
 
 TEST(RingPlan, ALeavingNodeThatAcceptedWritesStaysAMemberWhenANewPlanBegins) {

@@ -99,7 +99,7 @@ public:
     /// Takes the next step of the rebalancing, and returns false if none is possible.
     bool step() {
         return change([&](ledger::Agreed& next) -> Result<void> {
-                   if (take_steps(next, replicators_, reports(), false).changed) return {};
+                   if (advance_moves(next, replicators_, reports(), false).changed) return {};
                    return fail(Code::conflict, "no step");
                })
             .has_value();
@@ -114,7 +114,7 @@ public:
     }
     std::string waits_for() const {
         ledger::Agreed next = state_;
-        return take_steps(next, replicators_, reports(), false).waits_for;
+        return advance_moves(next, replicators_, reports(), false).waits_for;
     }
     /// Partitions of which no living node has a copy.
     std::uint32_t lost() const { return lost_; }

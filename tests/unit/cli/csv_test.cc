@@ -19,7 +19,7 @@ using Fields = std::vector<std::string>;
 
 Fields cut(std::string_view text, char delimiter = ',') {
     CsvRow row(delimiter);
-    row.take(text);
+    row.consume_line(text);
     return row.open() || row.broken() ? Fields{"!"} : row.fields();
 }
 
@@ -31,9 +31,9 @@ TEST(Csv, CutsRowsAsRfc4180Has) {
     EXPECT_EQ(cut(" a ;b", ';'), (Fields{" a ", "b"})) << "blanks are part of a field";
     for (const char* bad : {"\"a", "\"a\"b", "\"a\" ,b", "\"a\"\""}) EXPECT_EQ(cut(bad), (Fields{"!"})) << bad;
     CsvRow two(',');
-    two.take("\"two\r\n");
+    two.consume_line("\"two\r\n");
     EXPECT_TRUE(two.open());
-    two.take("lines\",x\r\n");
+    two.consume_line("lines\",x\r\n");
     EXPECT_EQ(two.fields(), (Fields{"two\r\nlines", "x"}));
 }
 

@@ -196,20 +196,20 @@ TEST_F(Keys, RotatesTheCaInThreeSteps) {
         return line;
     };
     EXPECT_EQ(step_of(*folder), ChangeStep::none);
-    folder = take_next_step(*folder);
+    folder = begin_next_step(*folder);
     ASSERT_TRUE(folder) << folder.failure().sentence;
     EXPECT_EQ(step_of(*folder), ChangeStep::both_trusted);
     IssuedLine line = renewed();
     EXPECT_EQ(line.authority, old);
     ASSERT_EQ(line.trusted.size(), 2u);
     const std::string next = line.trusted.back();
-    folder = take_next_step(*folder);
+    folder = begin_next_step(*folder);
     ASSERT_TRUE(folder) << folder.failure().sentence;
     EXPECT_EQ(step_of(*folder), ChangeStep::new_signs);
     line = renewed();
     EXPECT_EQ(line.authority, next);
     EXPECT_EQ(line.trusted, (std::vector<std::string>{next, old}));
-    folder = take_next_step(*folder);
+    folder = begin_next_step(*folder);
     ASSERT_TRUE(folder) << folder.failure().sentence;
     EXPECT_EQ(step_of(*folder), ChangeStep::none);
     line = renewed();
@@ -226,7 +226,7 @@ TEST_F(Keys, WarnsOfAnExpiringCaUntilItsRotationBegins) {
     std::ofstream(path_ + "/authority.crt") << old->certificate_text();
     const auto folder = KeyFolder::open(path_);
     EXPECT_NE(end_note(*folder).find("expires on " + old->end_day()), std::string::npos) << end_note(*folder);
-    EXPECT_EQ(end_note(*take_next_step(*folder)), "");
+    EXPECT_EQ(end_note(*begin_next_step(*folder)), "");
 }
 
 TEST_F(Keys, CertificatesAcceptLongClusterAndNodeNames) {

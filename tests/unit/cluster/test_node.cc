@@ -74,7 +74,7 @@ void TestNode::restart() {
     node::Identity wanted = identity(resolver_name());
     if (casting_) wanted.expect = 2;
     if (!node::prepare(*ledger, wanted, host->random(), partitioner)) std::abort();
-    if (!feed_files.take(ledger->state(), true)) std::abort();
+    if (!feed_files.recover(ledger->state(), true)) std::abort();
     if (!node::start_incarnation(*ledger)) std::abort();
     if (casting_ && ledger->state().node != casting_->self) {
         ledger::State state = ledger->state();

@@ -85,8 +85,8 @@ protected:
         EXPECT_TRUE(files_.seal(last_.node, last_.life(), {{table, log_.state()}}));
     }
     LogFiles::Logs start(bool is_data_kept = true) {
-        EXPECT_TRUE(files_.take(last_, is_data_kept));
-        return files_.taken();
+        EXPECT_TRUE(files_.recover(last_, is_data_kept));
+        return files_.take_recovered();
     }
 
     sim::FaultyDisk disk_;
@@ -101,8 +101,8 @@ TEST_F(LogFilesTest, SavedLogsAreLoadedOnceAndDiscardedAfterALaterCrash) {
     EXPECT_EQ(*files_.read(table, logs.at(table).segments.at(0)), *log_.segments().front().data);
     const auto crashed = disk_.crash(1);
     LogFiles after_crash(*crashed);
-    ASSERT_TRUE(after_crash.take(last_, true));
-    EXPECT_TRUE(after_crash.taken().empty());
+    ASSERT_TRUE(after_crash.recover(last_, true));
+    EXPECT_TRUE(after_crash.take_recovered().empty());
     EXPECT_TRUE(crashed->files().empty()) << "segments that no seal lists are removed";
 }
 

@@ -24,7 +24,7 @@ Agreed compact_state(std::uint64_t nodes, std::uint64_t partitions) {
 Agreed with_move(Agreed state, std::size_t step) {
     state.move.former = {port::FormerRing{state.ring, {}}};
     state.move.former[0].ring.epoch.value = 1;
-    state.move.spans = {port::RingSpan{0, 0, port::MoveStage::settled, state.epoch()}};
+    state.move.spans = {port::RingSpan{0, 0, port::MoveStage::stable, state.epoch()}};
     for (std::size_t i = step - 1; i < state.ring.claims.size(); i += step)
         state.ring.claims[i].owner = state.ring.members.front().node;
     return state;

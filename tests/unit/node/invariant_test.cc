@@ -136,7 +136,7 @@ TEST(InvariantDeathTest, ARingThatDoesNotCoverEveryTokenExactlyOnceAborts) {
     EXPECT_DEATH(ring::Topology(ring_cut_at({0, 10, 10}), ""), "partitions of a ring cover every token exactly once");
     const auto whole = ring_cut_at({0});
     port::RingMove move;
-    move.spans.push_back(port::RingSpan{10, 0, port::MoveStage::settled, Epoch{1}});
+    move.spans.push_back(port::RingSpan{10, 0, port::MoveStage::stable, Epoch{1}});
     EXPECT_DEATH(ring::Topology(*whole, whole->members, move, ""), "spans of a rebalancing cover every token");
 }
 

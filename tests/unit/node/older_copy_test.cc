@@ -58,14 +58,14 @@ TEST_F(OlderCopyTest, AnIncarnationUnknownToTheDiskMarksAllRangesAsMissingUntilR
 TEST_F(OlderCopyTest, AMembersRecordOfHigherVersionCountersRevealsAnOutdatedDisk) {
     past_.lease = 100;
     begin();
-    const auto tell = [this](std::uint32_t incarnation, std::uint64_t lease) {
+    const auto hear_noted_lease = [this](std::uint32_t incarnation, std::uint64_t lease) {
         const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, lease}, WallTime{0});
         EXPECT_TRUE(copy_->hear(ring_, wire::Sender{NodeId{2}, 1}, note, self_, WallTime{0}));
         return copy_->is_found();
     };
-    EXPECT_FALSE(tell(known, 100));
-    EXPECT_FALSE(tell(life, 5000)) << "that is a lease of this run";
-    EXPECT_TRUE(tell(known, 101));
+    EXPECT_FALSE(hear_noted_lease(known, 100));
+    EXPECT_FALSE(hear_noted_lease(life, 5000)) << "that is a lease of this run";
+    EXPECT_TRUE(hear_noted_lease(known, 101));
     EXPECT_NE(copy_->problem().find("versions up to 101 of incarnation 1.4"), std::string::npos) << copy_->problem();
     EXPECT_FALSE(copy_->is_proven()) << "all nodes may have been restored from copies";
 }

@@ -99,7 +99,7 @@ struct SomeDown final : tables::Health {
 
 TEST(Reach, NothingIsRefusedWhileAllPartitionsMoveToOtherNodes) {
     const FirstMembers replicator;
-    for (const port::MoveStage stage : {port::MoveStage::settled, port::MoveStage::joint, port::MoveStage::switched}) {
+    for (const port::MoveStage stage : {port::MoveStage::stable, port::MoveStage::joint, port::MoveStage::switched}) {
         tables::Catalogue catalogue = moving(replicator, stage);
         EXPECT_EQ(server::refused_now(catalogue, SomeDown{}), server::RefusedRequests{}) << static_cast<int>(stage);
     }

@@ -45,7 +45,7 @@ TEST(Touching, ExtendsTheTtlWithAMarginAndWritesOnlyIfTheRemainingTtlIsTooShort)
         const std::uint64_t writes = cluster.said("write_request");
         cluster.run(seconds(20));
         EXPECT_EQ(left_s(cluster, cluster.call(2, touching())), 105);
-        EXPECT_EQ(left_s(cluster, cluster.call(2, touching(seconds(1)))), 105) << "it never shortens a life";
+        EXPECT_EQ(left_s(cluster, cluster.call(2, touching(seconds(1)))), 105) << "it never shortens a TTL";
         EXPECT_EQ(cluster.said("write_request"), writes);
         cluster.run(seconds(10));
         EXPECT_EQ(left_s(cluster, cluster.call(2, touching(seconds(100), one))), 125);

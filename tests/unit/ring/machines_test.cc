@@ -173,7 +173,7 @@ TEST(Machines, TheMetadataUsesANewerFormatOnlyWhileMembersNameTheirMachines) {
     const Ring plain = state.ring;
 
     state.move.former.push_back(port::FormerRing{planned(on_machines({2, 1}), next_nodes), {}});
-    state.move.spans.push_back(port::RingSpan{0, 0, port::MoveStage::settled, Epoch{2}});
+    state.move.spans.push_back(port::RingSpan{0, 0, port::MoveStage::stable, Epoch{2}});
     state.ring = planned(on_machines({2}), next_nodes, &state.move.former[0].ring);
     ledger::name_machines(state, std::vector<std::string>{"m1", "", "m0", "m1"});
     EXPECT_EQ(ledger::protocol_of(state), 11);

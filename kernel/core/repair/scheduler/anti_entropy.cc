@@ -282,7 +282,7 @@ void AntiEntropy::prioritise_missed(const port::Turn& turn) {
 }
 
 void AntiEntropy::prioritise_past(const port::Turn& turn) {
-    for (const auto& [table, token] : tools_.past.take_due(turn.now.steady))
+    for (const auto& [table, token] : tools_.past.pick_due(turn.now.steady))
         partitions_.prioritise(table, TokenRange{token, token}, turn.now.steady);
 }
 

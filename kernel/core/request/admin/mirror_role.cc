@@ -4,7 +4,7 @@
 
 namespace ashlar::request {
 
-Result<void> settle_mirror_role(const kit::TableSettings& before, Epoch epoch, port::Table& table) {
+Result<void> update_mirror_role(const kit::TableSettings& before, Epoch epoch, port::Table& table) {
     table.mirror_term = before.mirror_term;
     table.mirror_lost_nodes = before.mirror_lost_nodes;
     if (table.name == kit::mirror_records_table && (table.mirror_target || table.promoted))

@@ -23,7 +23,7 @@ Result<void> apply_to_cluster(const port::AlterCluster& call, ledger::Agreed& st
         }
         const kit::TableSettings before = *table;
         if (auto applied = kit::apply_texts(kit::table_settings, texts, *table); !applied) return applied;
-        if (auto settled = settle_mirror_role(before, state.epoch(), *table); !settled) return settled;
+        if (auto updated = update_mirror_role(before, state.epoch(), *table); !updated) return updated;
     }
     return kit::apply_texts(kit::cluster_settings, call.settings, state.settings);
 }

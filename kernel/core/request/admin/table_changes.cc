@@ -25,7 +25,7 @@ Result<void> add_table(const tables::Catalogue& catalogue, ledger::Agreed& state
         return fail(Code::invalid_request, kit::text("the cluster already has ", state.tables.size(),
                                                      " tables, and the limit is ", ring::tables_max));
     }
-    if (auto settled = settle_mirror_role({}, state.epoch(), table); !settled) return settled;
+    if (auto settled = update_mirror_role({}, state.epoch(), table); !settled) return settled;
     table.id = TableId{++state.last_table};
     // The first serial table sets `owned_since`, so that members too old for this field make the creation fail.
     if (catalogue.is_serial(table) && !catalogue.has_serial_table(state))
@@ -192,7 +192,7 @@ Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& s
         return fail(Code::not_found, kit::text("there is no table '", View(call.name).substr(0, 64), "'"));
     altered = *table;
     if (auto applied = kit::apply_texts(kit::table_settings, call.settings, altered); !applied) return applied;
-    if (auto settled = settle_mirror_role(*table, state.epoch(), altered); !settled) return settled;
+    if (auto settled = update_mirror_role(*table, state.epoch(), altered); !settled) return settled;
     fill_in_defaults(altered, *table);
     if (auto good = ring::check_table(altered, catalogue_.is_serial(altered)); !good) return good;
     // A CRDT table that an earlier release created with a TTL can still be altered in other ways.

@@ -36,14 +36,14 @@ void ScannedEntries::add(const ScannedEntries& from, std::size_t index) {
 
 port::ReplyItem ScannedEntries::item(std::size_t index) {
     const Entry& entry = entries_[index];
-    auto take = [at = bytes_.data() + entry.at](std::size_t size) mutable {
+    auto next_bytes = [at = bytes_.data() + entry.at](std::size_t size) mutable {
         at += size;
         return View(at - size, size);
     };
-    const View key = take(entry.key_bytes);
-    const View context = take(entry.context_bytes);
+    const View key = next_bytes(entry.key_bytes);
+    const View context = next_bytes(entry.context_bytes);
     const auto versions = std::span(versions_).subspan(entry.first_version, entry.versions);
-    for (port::ReplyVersion& version : versions) version.value = take(version.value.size());
+    for (port::ReplyVersion& version : versions) version.value = next_bytes(version.value.size());
     return port::ReplyItem{key, versions, context, {}, nullptr};
 }
 

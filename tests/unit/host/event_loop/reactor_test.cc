@@ -23,7 +23,7 @@ struct Ear final : SocketEvents {
         other = FileDescriptor(pair[1]);
         EXPECT_TRUE(reactor.watch(mine.get(), *this));
     }
-    void say(char what) { EXPECT_EQ(::send(other.get(), &what, 1, MSG_NOSIGNAL), 1); }
+    void send_byte(char what) { EXPECT_EQ(::send(other.get(), &what, 1, MSG_NOSIGNAL), 1); }
     void socket_ready(std::uint32_t events) override {
         if ((events & EPOLLIN) == 0) return;
         ++told;
@@ -39,11 +39,11 @@ struct Ear final : SocketEvents {
 TEST(Reactor, ReportsAReadableSocketOnlyOncePerArrivalOfData) {
     Reactor reactor;
     Ear ear(reactor);
-    ear.say('a');  // The byte is never read, so the socket stays readable.
+    ear.send_byte('a');  // The byte is never read, so the socket stays readable.
     int turns = 0;
     reactor.at_turn_end([&] {
         reactor.run_again();
-        if (++turns == 5) ear.say('b');
+        if (++turns == 5) ear.send_byte('b');
         if (turns == 10) reactor.stop();
     });
     reactor.run();
@@ -55,7 +55,7 @@ TEST(Reactor, DropsThePendingEventsOfASocketThatIsNoLongerWatched) {
     std::array<Ear, 2> ears{Ear(reactor), Ear(reactor)};
     for (std::size_t i : {0, 1}) {
         ears[i].heard = [&, i] { reactor.unwatch(ears[1 - i].mine.get(), ears[1 - i]); };
-        ears[i].say('a');
+        ears[i].send_byte('a');
     }
     reactor.at_turn_end([&] { reactor.stop(); });
     reactor.run();
@@ -87,7 +87,7 @@ TEST(Reactor, RunsHandlersThatSocketAsioAndTimerHandlersPost) {
             });
         });
     };
-    ear.say('a');
+    ear.send_byte('a');
     reactor.run();
     EXPECT_EQ(order, "socket asio posted timer cancelled");
 }
@@ -135,9 +135,9 @@ TEST(Reactor, ABusySocketStarvesNeitherTimersNorPostedHandlers) {
         reactor.add_cost(1'000'000);
         char what = 0;
         EXPECT_EQ(::recv(ear.mine.get(), &what, 1, 0), 1);  // Read a byte, so that the socket's buffer never fills.
-        ear.say('a');
+        ear.send_byte('a');
     };
-    ear.say('a');
+    ear.send_byte('a');
     reactor.post([&] { ++posted; });
     boost::asio::steady_timer timer(reactor.io(), std::chrono::milliseconds(1));
     timer.async_wait([&](const boost::system::error_code&) { reactor.stop(); });

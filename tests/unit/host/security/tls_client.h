@@ -50,7 +50,7 @@ public:
     SSL* session() { return session_.get(); }
     /// Continues the handshake and returns the bytes to be sent.
     Bytes shake(View received = {}) {
-        take(received);
+        feed_input(received);
         SSL_do_handshake(session());
         return sent();
     }
@@ -60,7 +60,7 @@ public:
         return sent();
     }
     Bytes read(View received) {
-        take(received);
+        feed_input(received);
         Bytes out;
         char piece[4096];
         for (int n = 0; (n = SSL_read(session(), piece, sizeof piece)) > 0;)
@@ -79,7 +79,9 @@ private:
     static BIO* in_memory(const std::string& text) {
         return BIO_new_mem_buf(text.data(), static_cast<int>(text.size()));
     }
-    void take(View received) { BIO_write(SSL_get_rbio(session()), received.data(), static_cast<int>(received.size())); }
+    void feed_input(View received) {
+        BIO_write(SSL_get_rbio(session()), received.data(), static_cast<int>(received.size()));
+    }
 
     std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context_;
     std::unique_ptr<SSL, decltype(&SSL_free)> session_{nullptr, SSL_free};

@@ -59,7 +59,7 @@ TEST(MirrorRole, AMirrorTermThatTheCallerSuppliesIsIgnored) {
     port::Table table;
     table.mirror_target = true;
     table.mirror_term = 7;
-    ASSERT_TRUE(request::settle_mirror_role({}, Epoch{3}, table));
+    ASSERT_TRUE(request::update_mirror_role({}, Epoch{3}, table));
     EXPECT_EQ(table.mirror_term, 0u);
 }
 
