@@ -5,6 +5,11 @@ server_folders = [include_directories('..'), kernel_folders]
 mirror_lag_library = static_library('ashlar-mirror-lag', 'mirrors/table_lag.cc', dependencies: interfaces, include_directories: server_folders)
 mirror_lag = declare_dependency(link_with: mirror_lag_library, include_directories: server_folders)
 
+# The secrets and the stored entries of bearer tokens, which `ashlar token` needs too.
+token_entry_library = static_library('ashlar-token-entry', 'tokens/token_entry.cc', dependencies: [interfaces, openssl],
+  include_directories: server_folders)
+token_entry = declare_dependency(link_with: token_entry_library, dependencies: openssl, include_directories: server_folders)
+
 # The modules that attach to a node. They are as deterministic as the core, and the simulator runs them too.
 operator_modules_library = static_library('ashlar-operator-modules',
   'backup/checkpoint_works.cc', 'backup/checkpoints.cc', 'backup/entry_file.cc', 'backup/merged_replicas.cc', 'inspect/admin_jobs.cc',
@@ -30,7 +35,7 @@ http_server_library = static_library('ashlar-http-server', console_files, 'conso
   'http/request_target.cc', 'http/response_text.cc', cpp_args: program_args, dependencies: host_ports, include_directories: server_folders)
 http_server = declare_dependency(link_with: http_server_library, dependencies: host_ports, include_directories: server_folders)
 
-server_needs = [operator_modules, host, http_server]
+server_needs = [operator_modules, host, http_server, token_entry]
 server_library = static_library('ashlar-server',
   'admin_api/admin_handler.cc', 'admin_api/checkpoints.cc', 'admin_api/explain_key.cc', 'admin_api/jobs.cc', 'admin_api/rights.cc',
   'admin_api/ring.cc', 'admin_api/status.cc', 'admin_api/tables.cc', 'console/change_json.cc', 'console/client_times.cc', 'console/console.cc',
@@ -41,6 +46,7 @@ server_library = static_library('ashlar-server',
   'offline/reading_plan.cc', 'offline/ring_simulator.cc', 'offline/setup_json.cc', 'status/cluster_health.cc', 'status/machine_health.cc',
   'status/node_info.cc', 'systemd/service_manager.cc', 'systemd/service_report.cc', 'systemd/start_progress.cc',
   'admin_api/slow_requests.cc', 'console/slow_json.cc', 'offline/convert_command.cc', 'offline/engine_conversion.cc', 'offline/entry_copy.cc',
+  'tokens/token_authenticator.cc',
   cpp_args: program_args, dependencies: server_needs)
 server = declare_dependency(link_with: server_library, dependencies: server_needs)
 subdir('main')

@@ -18,6 +18,7 @@ struct ClusterSettings {
     bool named_only = false;
     bool tables_named_only = false;
     Names revoked;  ///< The revoked certificates (kit/revocation.h).
+    Names tokens;   ///< The bearer tokens of the HTTP API (server/tokens/token_entry.h).
     bool operator==(const ClusterSettings&) const = default;
 };
 
@@ -33,6 +34,7 @@ inline constexpr Setting<ClusterSettings> cluster_settings[] = {
     {"tables-named-only", &ClusterSettings::tables_named_only, 700,
      "Require a grant to read or write any table, including tables created later"},
     {"revoked", &ClusterSettings::revoked, 700, "Revoked certificates, each as serial:HEX or name:USER", 4096},
+    {"tokens", &ClusterSettings::tokens, 1500, "Bearer tokens, each as HASH:EXPIRY:USER", 1024, Use::managed},
 };
 
 static_assert(member_count<ClusterSettings>() == std::size(cluster_settings), "a member without a row");

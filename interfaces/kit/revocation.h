@@ -6,7 +6,8 @@
 //                              may be dropped.
 //   serial:HEX:ENDS:ISSUER     The same, but only if the issuer's name has this hash. Two CAs may use the same serials.
 //
-// An entry that matches a CA certificate refuses every certificate below that CA.
+// An entry that matches a CA certificate refuses every certificate below that CA. The same entries revoke bearer
+// tokens, whose ID takes the place of a serial number.
 #pragma once
 
 #include <algorithm>
@@ -35,7 +36,7 @@ struct SigningCa {
     bool operator==(const SigningCa&) const = default;
 };
 
-/// The attributes by which a certificate can be revoked. All are empty if there is no certificate.
+/// The attributes by which a certificate or a bearer token can be revoked. All are empty if there is neither.
 struct CertificateId {
     std::string name;
     std::string serial;  ///< In hexadecimal.
@@ -44,7 +45,11 @@ struct CertificateId {
     /// revocations may refer to it.
     std::string first_name{};
     std::vector<SigningCa> chain{};  ///< The CAs from the certificate's issuer towards the root.
+    bool is_token = false;           ///< This is a bearer token, and `serial` is its ID.
     bool operator==(const CertificateId&) const = default;
+
+    /// Returns "certificate SERIAL" or "token ID", for messages and the audit log.
+    std::string label() const { return (is_token ? "token " : "certificate ") + serial; }
 };
 
 /// Returns a serial number in upper case, without colons and leading zeros, or an empty string if it is not valid.
@@ -120,6 +125,7 @@ public:
     }
     /// Returns the error message for the holder of a revoked certificate.
     std::string sentence(const CertificateId& certificate) const {
+        if (certificate.is_token) return certificate.label() + " or its user has been revoked: use another token";
         for (const std::string* name : {&certificate.name, &certificate.first_name})
             if (names_.contains(*name))
                 return text("all certificates of ", quoted_name(*name),

@@ -33,6 +33,7 @@ enum class Use : std::uint8_t {
     any,
     fixed,    ///< It can be set only when the table is created.
     local,    ///< It has no meaning in another cluster, so exports omit it.
+    managed,  ///< It is changed by commands of its own, and so has no command-line option.
     derived,  ///< The cluster maintains it. Users neither set nor see it.
     obsolete  ///< It has no effect, and is accepted and stored only for the sake of earlier releases.
 };

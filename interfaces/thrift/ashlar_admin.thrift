@@ -297,6 +297,8 @@ struct ClusterResponse {
   /** The settings that differ from their defaults. */
   2: list<Fact> settings
   3: optional Confirmation confirmation
+  /** The node's clock, in microseconds since 1970 UTC. Only describe_cluster sets it, and nodes before 0.15.0 omit it. */
+  4: optional i64 clock_us
 }
 struct HistoryRequest {
 }

@@ -131,6 +131,7 @@ private:
                          log_,   meter_,           process_.random};
     host::NodeLoop& loop_ = host_.loop();
     std::optional<OperatorModules> modules_;
+    std::optional<TokenAuthenticator> tokens_;
     std::optional<host::DiskProbe> disk_probe_;
     std::optional<host::NodeAlarms> alarms_;
     NodeInfo info_{setup_,
@@ -143,7 +144,8 @@ private:
                    loop_.now().steady,
                    loop_.sync_times(),
                    security_,
-                   log_};
+                   log_,
+                   tokens_};
     // The handler and the budget outlive the listener, which closes its connections when it is destroyed.
     AdminHandler admin_handler_{host_.calls(), loop_, for_operators()};
     /// A separate budget: operators must be able to connect when clients have used up theirs.
@@ -166,6 +168,7 @@ Result<void> RunningNode::run() {
         [this](const std::string& clients_at) { return start_.http.reached_at(clients_at); }, admin_at_};
     if (auto started = host_.start(start); !started) return started;
     modules_.emplace(*host_.node());
+    tokens_.emplace(host_.node()->guard(), meter_);
     loop_.on_busy([this] { return start_.http.client_times(loop_.now().steady); });
     watch_for_alarms();
     watch_signals();

@@ -13,6 +13,7 @@
 #include "server/mirrors/table_lag.h"
 #include "server/monitoring/process_figures.h"
 #include "server/status/admin_info.h"
+#include "server/tokens/token_authenticator.h"
 
 namespace ashlar::server {
 
@@ -31,6 +32,7 @@ struct MetricsFacts {
     host::Latency syncs;  ///< The latency of commit log syncs.
     const tables::TableUsage* usage = nullptr;
     std::vector<TableLag> mirrors = {};
+    std::vector<TokenUse> tokens = {};
 };
 
 std::string metrics_page(const MetricsFacts& facts);

@@ -13,6 +13,7 @@
 #include "node/node.h"
 #include "server/modules/operator_modules.h"
 #include "server/status/admin_info.h"
+#include "server/tokens/token_authenticator.h"
 
 namespace ashlar::server {
 
@@ -29,6 +30,7 @@ struct NodeInfo {
     const host::SyncTimes& syncs;
     const host::PortSecurity& security;
     const host::ConsoleLog& log;
+    std::optional<TokenAuthenticator>& tokens;
 };
 
 AdminInfo admin_info(const NodeInfo& at);

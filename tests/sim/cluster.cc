@@ -170,9 +170,10 @@ Seat Cluster::seat_of(std::uint32_t place, const std::vector<Member>& founders, 
         seat.replication.per_datacentre.emplace_back(datacentre(site), storm_.by_site[site]);
     seat.expect = storm_.nodes;
     seat.replace_dead_node_after = storm_.replace_dead_node_after;
+    // The protocols from 16 on have the same messages, so only the earlier ones are worth simulating.
+    constexpr std::uint8_t older_protocols = 16 - wire::protocol_min;
     if (place < storm_.older)
-        seat.protocol = static_cast<std::uint8_t>(wire::protocol_min +
-                                                  (plan_.seed + place) % (wire::protocol_max - wire::protocol_min));
+        seat.protocol = static_cast<std::uint8_t>(wire::protocol_min + (plan_.seed + place) % older_protocols);
     seat.acts_large = plan_.seed % 3 == 0;
     seat.gossips_large = plan_.seed % 3 == 2 && storm_.nodes < port::Limits{}.survey_from;
     seat.joins = place >= storm_.nodes;

@@ -13,7 +13,8 @@ enum class Sets : std::uint8_t { of_new_one, of_existing_one };
 template <class Owner, std::size_t count>
 void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets sets, kit::SettingTexts& typed) {
     for (const kit::Setting<Owner>& row : rows) {
-        if (row.use == kit::Use::derived || (sets == Sets::of_existing_one && row.is_fixed())) continue;
+        if (row.use == kit::Use::derived || row.use == kit::Use::managed) continue;
+        if (sets == Sets::of_existing_one && row.is_fixed()) continue;
         const std::string name(row.name), about(row.about), option = option_of_setting(name);
         auto& text = verb.keep<std::string>();
         auto& is_on = verb.keep<std::optional<bool>>();

@@ -67,7 +67,7 @@ void Guard::follow() {
 void Guard::connected(const Now& now, const port::User& user) {
     if (!check_certificate(now, user) || user.name().empty()) return;
     if (!user.is_node) unnamed_.connected(now.steady, user.name());
-    audit_.daily(now.steady, "connection", user, "connected with certificate " + user.certificate.serial);
+    audit_.daily(now.steady, "connection", user, "connected with " + user.certificate.label());
 }
 
 Result<void> Guard::check_certificate(const Now& now, const port::User& user) {
@@ -75,8 +75,7 @@ Result<void> Guard::check_certificate(const Now& now, const port::User& user) {
     refused_.add();
     const kit::SigningCa* ca = revoked_.revoked_ca(user.certificate);
     audit_.refused(now.steady, user,
-                   kit::text(ca != nullptr ? "CA certificate " : "certificate ",
-                             ca != nullptr ? ca->serial : user.certificate.serial, " was revoked"));
+                   (ca != nullptr ? "CA certificate " + ca->serial : user.certificate.label()) + " was revoked");
     return fail(Code::not_authorized, revoked_.sentence(user.certificate));
 }
 
@@ -114,7 +113,8 @@ Result<void> Guard::lacking(const Now& now, const port::User& user, kit::Rights 
     }
     refused_.add();
     const std::string words = what();
-    audit_.refused(now.steady, user, "may not " + words);
+    audit_.refused(now.steady, user,
+                   "may not " + words + (user.certificate.is_token ? " with " + user.certificate.label() : ""));
     const std::string help =
         user.name().empty()
             ? kit::text(

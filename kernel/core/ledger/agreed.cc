@@ -1,8 +1,8 @@
 // The metadata is encoded in the oldest format that suffices. Every release reads format 1. Format 200 is needed during
 // rebalancing, 300 for the table settings of 0.3.0 or a superseded rebalancing, 400 after a change of the replicator,
 // 500 once writer IDs contain an epoch, 700 for later settings, 800 for grouped or serial tables and for machines, 1000
-// in a large cluster or after a lost majority, 1100 for a change feed, and 1200 for a mirror target or a promoted
-// table. docs/internals/disk.md, section "Cluster metadata", describes the fields.
+// in a large cluster or after a lost majority, 1100 for a change feed, 1200 for a mirror target or a promoted table,
+// and 1500 for bearer tokens. docs/internals/disk.md, section "Cluster metadata", describes the fields.
 #include "ledger/agreed.h"
 
 #include <algorithm>
@@ -28,8 +28,8 @@ struct Format {
     std::uint8_t protocol;  ///< The first protocol whose nodes can read the format.
 };
 /// From 300 on, each format has all the fields of the earlier ones.
-constexpr Format formats[] = {{1, 1},    {200, 4},  {300, 5},   {400, 6},   {500, 7},
-                              {700, 10}, {800, 11}, {1000, 13}, {1100, 14}, {1200, 15}};
+constexpr Format formats[] = {{1, 1},    {200, 4},   {300, 5},   {400, 6},   {500, 7},  {700, 10},
+                              {800, 11}, {1000, 13}, {1100, 14}, {1200, 15}, {1500, 17}};
 constexpr std::uint64_t format_newest = std::end(formats)[-1].number;
 
 /// Checks that each setting belongs to a format listed above, so that older nodes are never asked to read a new one.

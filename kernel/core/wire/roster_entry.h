@@ -12,7 +12,7 @@ namespace ashlar::wire {
 /// The oldest and the newest protocol of this build, which cover the releases from 0.4.0 on. Two nodes use the newest
 /// protocol that both know. Greetings and gossip can be read in older protocols too (codec.h).
 inline constexpr std::uint8_t protocol_min = 6;
-inline constexpr std::uint8_t protocol_max = 16;
+inline constexpr std::uint8_t protocol_max = 17;
 
 /// How much room a node's disk has.
 enum class DiskRoom : std::uint8_t {
