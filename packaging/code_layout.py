@@ -38,7 +38,7 @@ TRAINING = (
 # Identical functions are not folded, because a backtrace would then name the wrong one.
 LAYOUT = ("-reorder-blocks=ext-tsp", "-reorder-functions=hfsort+", "-split-functions", "-split-all-cold", "-split-eh",
           "-update-debug-sections", "-use-gnu-stack", "-no-huge-pages")
-# A note section with a distinct alignment gets its own program header, which forbid_code_on_stack() later reuses.
+# A dummy note section. Its unusual alignment makes the linker give it a program header of its own, which forbid_code_on_stack() reuses.
 SPARE_NOTE = '.section .note.ashlar,"a",@note\n.balign 8\n.long 4,0,1\n.asciz "Ash"\n.section .note.GNU-stack,"",@progbits\n'
 PT_NOTE, PT_GNU_STACK, READ_WRITE = 4, 0x6474E551, 6
 PROGRAM_HEADER = struct.Struct("<IIQQQQQQ")

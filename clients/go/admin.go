@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// One attempt may take at least a third of the timeout, but never all of it, so that a node that hangs leaves time to try others.
+	// The timeout is divided among at most this many nodes, so that a node that hangs leaves time to try the others.
 	adminShares         = 3
 	adminPort           = "7312"
 	madeWithin          = 10 * time.Second       // the default timeout, which is long because all members must agree on a new table

@@ -20,11 +20,11 @@ type found struct {
 	context   []byte
 	epoch     int64
 	timing    *Timing
-	yes       bool          // the response's main flag: stored (put_if, settle), found (remove), changed (wait_for_write) or caught up (changes)
+	yes       bool          // the boolean result: stored (put_if, settle), found (remove), changed (wait_for_write) or caught up (changes)
 	failure   *failure      // the error of a failed item of a batch
 	items     []found       // the items of a batch or a page
-	page      []byte        // where to continue: the page token (scan), the mark (wait_for_write) or the feed position (changes)
-	begins    bool          // whether a snapshot begins before this page of a feed
+	page      []byte        // the token from which the next scan, wait_for_write or changes request continues
+	begins    bool          // whether a snapshot of the table begins with this page of a change feed
 	ends      bool          // whether a snapshot of the table ends after this page of a change feed
 	lacking   int           // the number of nodes whose change logs could not be read for this page
 	wins      bool          // whether the table is a last_write_wins table

@@ -38,7 +38,7 @@ type request struct {
 	after       func(w *writer)           // writes the fields that follow the options
 	write       bool
 	operation   bool   // The write is a CRDT operation, which must be retried at the same node, because no other node would recognise the retry.
-	overwrites  bool   // The write has no causal context, so a retry could replace what others have written since the first attempt.
+	overwrites  bool   // The write has no causal context, so a retry could replace other clients' later writes.
 	id          []byte // the request ID, by which nodes recognise a retry; send generates one if it is nil
 	repeated    bool   // whether an earlier attempt with this ID may have been applied
 
@@ -131,7 +131,7 @@ type caller struct {
 	far      atomic.Bool
 	closing  context.Context // done when the store is closed
 	close    context.CancelFunc
-	loggedAt sync.Map // maps an address or another subject to the time of its last log line
+	loggedAt sync.Map // when each rate-limited log message was last written, by its subject, such as a node's address
 	wins     sync.Map // maps each table that has been read to whether it is a last_write_wins table
 	serial   sync.Map // the tables that a read or the ring has reported as serial
 	unread   sync.Map // maps each table that this client may not read to the time until which writes skip the read of the causal context

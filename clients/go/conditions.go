@@ -56,8 +56,8 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, expiry
 	}
 	out, unsure, err := send()
 	if expiry.isOver(err) {
-		// Retry with the shortest TTL, because the value has expired. A serial table returns the same error for a request ID that is too old, so
-		// there the retry keeps the remaining TTL.
+		// The node rejected the expiry time as past, so retry with the shortest TTL. A serial table also returns this error if the request ID is
+		// too old, so in such a table the retry uses the value's remaining TTL.
 		left := int64(math.Ceil(time.Until(expiry.end.time()).Seconds()))
 		if expiry = lastSecond; t.isSerial() && left > 1 {
 			expiry = span{seconds: left}
@@ -71,7 +71,7 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, expiry
 		if e.wrote(out.context, expiry); out.written != 0 {
 			e.Written = time.UnixMicro(out.written)
 		}
-	case unsure && !t.isSerial(): // The retry may have conflicted with its own first attempt. Only a serial table can tell.
+	case unsure && !t.isSerial(): // The conflict may be with this call's own first attempt. Only a serial table rules that out.
 		return false, &Error{Code: CodeConflict, kind: ErrOutcomeUnknown, why: "the response to the first attempt was lost, and the key has changed since"}
 	}
 	return out.yes, nil

@@ -130,7 +130,9 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 	n, bad := s.ask(&out)
 	if bad == nil {
 		s.succeeded(n)
-		if n == d.node { // Only a second success resets the backoff, because a node may answer the first request but refuse every long poll.
+		// Reset the backoff only at a node's second success in a row. A node may answer the first request, which does not wait, and then refuse
+		// every long poll.
+		if n == d.node {
 			d.longest = firstPause
 		}
 		d.node, d.asked = n, nil

@@ -62,7 +62,7 @@ func spanOf(name string, ttl time.Duration) (span, error) {
 	return span{seconds: ms/1000 + 1, exactMs: ms}, nil
 }
 
-// ms returns the TTL that the program asks for, in milliseconds.
+// ms returns the requested TTL in milliseconds.
 func (s span) ms() int64 {
 	if s.exactMs > 0 {
 		return s.exactMs

@@ -56,7 +56,7 @@ type pendingEvent struct {
 type Follower[T any] struct {
 	iterator
 	table    *Table[T]
-	feed     Feed   // its Since field is advanced to the position after the pending events
+	feed     Feed   // the options of Changes; feed.Since is advanced to the position after the pending events
 	before   []byte // the position before the pending events
 	route    string // a random routing key, which makes the requests prefer the nodes of the client's own data centre
 	pending  []pendingEvent

@@ -2,8 +2,8 @@ package ashlar
 
 import "context"
 
-// The application's hooks observe calls. A panic in one is logged and does not change the result of a call: the write may have been
-// applied by then. Only a panic at the start of Around reaches the caller, because nothing has been sent yet.
+// The application's hooks must not change the result of a call, whose write may already have been applied, so a panic in a hook is only
+// logged. The exception is a panic in Around before the call starts. Nothing has been sent then, so the panic reaches the caller.
 
 // survive recovers from a panic in a hook and logs it. It must be deferred.
 func (c *caller) survive(hook string) {

@@ -13,8 +13,10 @@ const (
 
 // learner keeps the ring up to date. If many calls notice a new epoch at once, only one of them fetches the ring.
 type learner struct {
-	ring    atomic.Pointer[ring]
-	current atomic.Int64 // The highest epoch that needs no fetch of the ring, readable without the mutex. -1 forces a check under the mutex.
+	ring atomic.Pointer[ring]
+	// The highest epoch for which the ring need not be fetched. It is read without the mutex; -1 makes every caller take the mutex and check
+	// again.
+	current atomic.Int64
 
 	mutex sync.Mutex
 	asked int64         // the newest epoch for which the ring was fetched

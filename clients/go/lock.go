@@ -29,14 +29,15 @@ type Lock struct {
 	key, holder string
 	ttl         time.Duration
 	lease       span      // the lock's TTL in the form in which it is sent
-	expiry      time.Time // when the other holder's lease expires, as the last attempt read it
+	expiry      time.Time // when the other holder's lease expires, according to the last attempt to acquire the lock
 	other       string    // the other holder's value, if the last attempt has read it
 	lost, over  chan struct{}
 	losing      sync.Once
 
 	mutex   sync.Mutex
 	context []byte
-	// When the lock expires. The TTL is counted from before the write was sent, so the lock never expires later here than on the nodes.
+	// When the lock expires. The TTL is counted from just before the write was sent, so the holder sees the lock expire no later than the
+	// nodes do.
 	until    time.Time
 	why      string // why the last renewal failed, or empty if it succeeded
 	released bool

@@ -27,7 +27,7 @@ type crowd struct {
 // value if the attempt read one, and hasRead says whether the attempt began with a read.
 func (c *crowd) pauseAfter(holder string, hasRead bool) time.Duration {
 	if hasRead {
-		c.races++ // Count attempts that read the lock as free and still lost it. Seeing a holder resets the count below.
+		c.races++ // This counts a lost race if the read found the lock free. If the read found a holder, the count is reset below.
 	}
 	hasLost := c.hasPaused || c.races > 1
 	if len(holder) > storeBytes {
@@ -40,8 +40,7 @@ func (c *crowd) pauseAfter(holder string, hasRead bool) time.Duration {
 		return 0
 	}
 	if c.losses++; c.losses%watchEvery == 0 {
-		// Forget the last holder before watching again. The lock has changed hands during the pauses, and that change must not count as another
-		// lost race.
+		// Forget the last holder before watching again. Otherwise a change of holder during the pauses would count as another lost race.
 		c.rival = ""
 		return 0
 	}

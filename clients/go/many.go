@@ -128,7 +128,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			}
 		}
 		if len(again) < len(open) {
-			// Some items are done, so the rest may just not have fitted into the response. Retry the rest with a fresh timeout.
+			// Some items succeeded, so the others may have failed only because the response was full. Retry them with a fresh timeout.
 			if pause = firstPause; len(again) > 0 {
 				if l, err = t.caller.limit(l.ctx); err != nil {
 					return out, nil // The errors of the remaining items are already in failed.

@@ -65,7 +65,7 @@ type node struct {
 	tried     bool
 	opening   map[*opening]bool
 	found     *lookup
-	silent    time.Time // when a call first gave up waiting for this node, if the node has not responded since
+	silent    time.Time // when a call first timed out at this node; reset by any response
 }
 
 // resting reports whether other nodes should be tried first. That is the case during the backoff after a failure. When the backoff ends,
@@ -192,7 +192,7 @@ func (n *node) acquire(ctx context.Context, until time.Time) (*connection, *lost
 		}
 	}
 	if coming != nil {
-		n.turns.over() // The connection that this call takes over already has a slot, so free the call's own.
+		n.turns.over() // The adopted connection already occupies a slot of the pool, so this call frees the slot that it had reserved.
 		coming.wanted = true
 	} else {
 		coming = &opening{done: make(chan struct{}), wanted: true}

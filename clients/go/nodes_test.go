@@ -138,8 +138,8 @@ func TestNodesApplyAFractionalTTLToTheMillisecond(t *testing.T) {
 	}
 }
 
-// expectExpiry checks that the key's expiry time is its TTL, `life`, after some moment between `before` and now. The nodes share this
-// machine's clock.
+// expectExpiry checks that the key expires `life` after its write, which happened between `before` and now. The nodes share this machine's
+// clock.
 func expectExpiry(t *testing.T, table *Table[string], key string, before time.Time, life time.Duration) {
 	t.Helper()
 	e, err := table.Get(context.Background(), key)

@@ -64,7 +64,8 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 		if why != "" {
 			return found{}, s.unsure, s.failure(why, bad)
 		}
-		// If no attempt was applied, retry with a new request ID, because a serial table rejects old IDs for a key that is written often.
+		// If no attempt was applied, retry with a new request ID. A serial table remembers only a key's recent request IDs, and rejects older
+		// ones.
 		if q.repeated = q.repeated || s.unsure; s.settles() && !s.unsure {
 			if q.id, err = newID(); err != nil {
 				return found{}, false, err
@@ -78,7 +79,7 @@ func (s *sending) ask(out *found) (*node, *setback) {
 	for {
 		n := s.next
 		if !s.isBound() {
-			s.next = nil // If this loop repeats, choose afresh, because the node may have failed or left.
+			s.next = nil // If this loop repeats, it must choose a node again, because n may have failed or left the ring.
 		}
 		isGuess := n == nil && s.ring.Load().epoch == 0
 		if n == nil {

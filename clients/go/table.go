@@ -100,8 +100,9 @@ func (t *Table[T]) readContext(l *limit, key string) (found, error) {
 	return t.find(l, q)
 }
 
-// before reads the causal context that a put or a remove needs. It returns blind if the write should overwrite without a context instead.
-// That is the case if the client lacks the read permission, and in a serial table, where a context would make the write conditional.
+// before reads the causal context that a put or a remove needs. Its result blind is true if the write should instead overwrite without a
+// context. That is the case if the client lacks the read permission, and in a serial table, where a context would make the write
+// conditional.
 func (t *Table[T]) before(l *limit, key string) (out found, blind bool, err error) {
 	if t.isSerial() || t.caller.mayNotRead(t.name) {
 		return out, true, nil
@@ -127,8 +128,8 @@ func (t *Table[T]) find(l *limit, q *request) (found, error) {
 	return out, err
 }
 
-// ready reads the key unless the client already knows whether the table is last_write_wins. That decides whether a write is safe to retry,
-// and only a read reveals it.
+// ready reads the key to find out whether the table is a last_write_wins table, unless the client knows that already. In such a table, a
+// write that may have been applied must not be retried.
 func (t *Table[T]) ready(l *limit, key string) error {
 	if _, known := t.caller.wins.Load(t.name); known {
 		return nil

@@ -7,7 +7,7 @@ import (
 )
 
 // turns is a semaphore that limits how many calls use a node's connections at once. The waiting call with the earliest deadline goes first,
-// so the write of a put that has already made its read does not queue behind newer calls.
+// so a put that has finished its read sends its write before newer calls start.
 type turns struct {
 	mutex sync.Mutex
 	free  int

@@ -59,8 +59,9 @@ func (k *waiter) request(due time.Time) *request {
 	return q
 }
 
-// expiryOf returns when to read a key again because one of its versions expires, or the zero time if none does. A long poll does not report
-// expiry. The local clock may be wrong, so the delay never exceeds the version's TTL, and a version that seems overdue is polled.
+// expiryOf returns when the key must be read again because one of its versions expires, or the zero time if none has a TTL. The read is
+// needed because expiry does not end a long poll. The local clock may be wrong, so the delay is at most the version's TTL, and a version
+// that should already have expired is read again after a short pause.
 func expiryOf(key found) (due time.Time) {
 	for _, one := range key.versions {
 		if one.expires == 0 {

@@ -169,14 +169,14 @@ function sessionStore(session, options = {}) {
     if (was && !newCookie && !differs.length && !missing(was.parts.keys()).length && was.life >= EXACT_BELOW_MS && was.life === lifeOf(was.cookie)) {
       if (was.until - Date.now() >= was.life) return
       entry = await read(id, was.life)
-      // The read has extended the TTL, which is enough unless another request has shortened the lifetime. Then rewrite the session below.
+      // The read has extended the TTL, so nothing needs to be written unless another request has shortened the session's lifetime.
       if (!(entry.value?.life < was.life)) return
     }
     entry ??= await read(id)
     if (was || !withKeys ? !isLive(entry) : entry.value?.ended) return // The user has logged out meanwhile.
     if (newCookie && Date.parse(now.cookie?.expires) <= Date.now()) return markEnded(entry)
     const current = valuesOf(entry.value)
-    // A key that another request has removed stays removed: that may have been a logout.
+    // Do not write back a key that another request has removed, because the removal may have been a logout.
     const written = new Map(differs.filter(([key]) => !was?.parts.has(key) || Object.hasOwn(current, key)).map(([key, value]) => [key, JSON.parse(value)]))
     if (newCookie && now.cookie) written.set('cookie', now.cookie)
     const lifeBefore = entry.value?.life
@@ -212,7 +212,7 @@ function sessionStore(session, options = {}) {
     try {
       await save(id, data, true)
     } catch (why) {
-      // The old session has already ended. If the new one is too large, save at least the keys that it took over from the old one.
+      // The old session has already ended. If the new session is too large, save at least the keys that were copied from the old session.
       const kept = why instanceof Rejected && predecessor.storedPartOf(data)
       if (kept) await save(id, kept, true).catch(unlessOurs)
       throw why
@@ -232,7 +232,7 @@ function sessionStore(session, options = {}) {
     if (predecessor && isLive(entry)) predecessor.stored = snapshot(valuesOf(entry.value)).parts
     else if (predecessor) predecessor.next = entry.value?.next
     await markEnded(entry, next)
-    return predecessor ?? predecessors.get(data) // The request may regenerate twice before it saves.
+    return predecessor ?? predecessors.get(data) // The request may call regenerate() twice before it saves.
   }
 
   /** Yields the live Express sessions. It skips the sessions of other frameworks in the table, which store no cookie. */

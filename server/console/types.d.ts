@@ -167,7 +167,7 @@ interface Key {
   versions: Version[];
   replicas: Replica[];
 }
-/** One key of a list. */
+/** One key in the listing of a key group, a prefix or a range. */
 interface Listed {
   key: string;
   hex: string;
@@ -210,7 +210,7 @@ interface Item {
 }
 type Kid = Item | string | number | false | null | undefined | '' | Kid[];
 
-/** A group of slow requests, or a single one. */
+/** A row of the page of slow requests, which describes either a group of requests or a single request. */
 interface SlowRow {
   table: string;
   call: string;

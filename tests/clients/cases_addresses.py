@@ -1,4 +1,4 @@
-"""Where nodes are: names, addresses that nobody reaches, and rings that lack some.
+"""Node addresses.
 
 These cases cover host names with several addresses, unreachable advertised addresses, and rings with missing addresses.
 """

@@ -1,4 +1,4 @@
-"""What nodes answer: good, strange, late and damaged.
+"""Unusual responses.
 
 These cases cover responses that are split, late, corrupt or meant for another call.
 """

@@ -1,4 +1,7 @@
-"""Certificates: they are renewed while the program runs, and their authority may be an intermediate one."""
+"""TLS certificates.
+
+These cases cover certificates that are renewed while the program runs, and certificates from an intermediate CA.
+"""
 import os
 import pathlib
 import shutil

@@ -1,4 +1,4 @@
-"""Connections: who waits for one, how long it may take, and what is left of a call that was given up.
+"""Connection pools.
 
 These cases cover slow connects, calls that queue for a connection, and the connections of cancelled calls.
 """
@@ -40,7 +40,8 @@ def many_calls_wait_their_turn(t: Trial) -> None:
     failed = [one for one in t.ask("many", calls=[{"do": "get", "key": "a"}] * count) if "ok" not in one]
     is_past_deadline = time.monotonic() - began >= 20  # A busy machine may not get through the queue in time.
     expect(not failed or is_past_deadline, f"{len(failed)} of {count} calls failed while the node was well: {failed[:1]}")
-    retried = [one for one in t.told({"do": "events"}).get("ok", []) if one["try"] > 1]  # The C++ library has no events.
+    # The C++ library reports no events, so its list is empty.
+    retried = [one for one in t.told({"do": "events"}).get("ok", []) if one["try"] > 1]
     expect(not retried, f"{len(retried)} calls were retried while the node was well: {retried[:1]}")
 
 

@@ -1,4 +1,7 @@
-"""Followers of a change feed."""
+"""Change feeds.
+
+These cases cover the positions from which a follower resumes, its long polls, and its failover to other nodes.
+"""
 from __future__ import annotations
 
 import time

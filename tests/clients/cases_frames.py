@@ -1,4 +1,4 @@
-"""The bytes of each call, beside those of Thrift's own code.
+"""Encoding of requests.
 
 Each request must match the frame that Thrift's generated code produces. frames.py writes those frames to frames.json.
 """

@@ -1,4 +1,7 @@
-"""Groups of keys: where they are, and lists with ranges and pages."""
+"""Key groups and scans.
+
+These cases cover routing by partition key, range scans and paging.
+"""
 from __future__ import annotations
 
 from typing import Any

@@ -1,4 +1,7 @@
-"""Hooks that fail, and calls that the application gives up."""
+"""Hooks and cancellation.
+
+These cases cover hooks that raise exceptions, and calls that the application cancels.
+"""
 from __future__ import annotations
 
 from scripted_node import Arrival, error, hang

@@ -1,4 +1,7 @@
-"""The atomic increment: one call, typed errors, and a retry that counts once."""
+"""Atomic increments.
+
+These cases check that an increment is one request, that each refusal has its own error type, and that a retry is applied only once.
+"""
 from __future__ import annotations
 
 import random

@@ -1,4 +1,7 @@
-"""Locks: taken, renewed, released, and lost."""
+"""Locks.
+
+These cases cover acquiring, renewing, releasing and losing a lock, and waiting for a lock that another client holds.
+"""
 from __future__ import annotations
 
 import threading

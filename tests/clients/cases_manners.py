@@ -1,4 +1,4 @@
-"""What a program expects of any library: threads, forks, its end, and what it tells about itself.
+"""Threads, processes and shutdown.
 
 These cases cover use from several threads and processes, closing the store, and exiting without closing it.
 """
@@ -54,7 +54,7 @@ def closed(t: Trial) -> None:
             {"do": "close", "after_ms": after_ms}])
         expect(time.monotonic() - began < after_ms / 1000 + 10, "close() did not end the calls that were open")
         if t.calls("put"):
-            break  # Otherwise the store was closed before the write was sent, so try again with more time.
+            break  # If the store was closed before the write was sent, the loop tries again with more time.
     expect(read.get("error") == "unavailable" and written.get("error") == "outcome_unknown", f"they ended as {read} and {written}")
     t.ask("get", key="a", fails="rejected")
 
@@ -73,7 +73,7 @@ def closing_the_store_ends_waiting_calls(t: Trial) -> None:
             took = time.monotonic() - began
             expect(took < after_ms / 1000 + 10, f"close() did not end the calls that waited for an answer to {list(wait)}")
             if all(one.get("error") != "rejected" for one in read):
-                break  # Otherwise the store was closed before one of the calls had begun, so try again with more time.
+                break  # If the store was closed before all calls had begun, the loop tries again with more time.
         expect(all("ok" in one or one["error"] == "unavailable" for one in read), f"they ended as {read}")
 
 

@@ -1,4 +1,7 @@
-"""How often a call is tried, where, and how long."""
+"""Retries and timeouts.
+
+These cases cover backoff, the retry budget, deadlines, and failover from a node that hangs.
+"""
 import time
 from typing import Any
 

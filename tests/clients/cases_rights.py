@@ -1,6 +1,6 @@
-"""Rights and limits: what a node refuses, who may only write, and tables that take only so many requests a second.
+"""Permissions and rate limits.
 
-These cases cover missing permissions, clients with only the write permission, and rate limits.
+These cases cover missing permissions, clients with only the write permission, and rate-limited tables.
 """
 import threading
 from typing import Any

@@ -1,4 +1,7 @@
-"""Which node is asked."""
+"""Routing.
+
+These cases check that a request goes to a replica of its key, and that the library follows changes of the ring.
+"""
 import pathlib
 import time
 
@@ -120,7 +123,7 @@ def node_has_left(t: Trial) -> None:
 
 
 def half_closed(node: Node) -> int:
-    """How many connections the node has closed and its client has not."""
+    """Returns the number of connections that the node has closed but the client has not (CLOSE_WAIT)."""
     port = f":{int(node.address.rpartition(':')[2]):04X}"
     lines = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
     return sum(line[2].endswith(port) and line[3] == "08" for line in lines)

@@ -1,4 +1,4 @@
-"""Serial tables: one winner, no change lost or doubled, and outcomes that are settled.
+"""Serial tables.
 
 These cases check that one of several concurrent writers wins, that no update is lost or applied twice, and that `settle` resolves an
 unknown outcome.

@@ -1,4 +1,7 @@
-"""Keys that many clients write at the same time."""
+"""Siblings.
+
+These cases cover keys that many clients write concurrently.
+"""
 from __future__ import annotations
 
 import time

@@ -1,4 +1,4 @@
-"""What else a program finds in a store and its tables.
+"""Other operations of stores and tables.
 
 These cases cover siblings without a merge function, defaults, ping, removal of many keys, table creation and the `around` hook.
 """

@@ -1,4 +1,4 @@
-"""A get that lengthens a life, also at nodes that do not know how.
+"""Reads that extend a TTL.
 
 These cases cover touch, which is a get that extends the value's TTL, and its emulation for older nodes.
 """

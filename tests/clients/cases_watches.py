@@ -21,7 +21,7 @@ def long_polls(t: Trial) -> list[Arrival]:
 
 @case()
 def watch_yields_each_state_that_differs(t: Trial) -> None:
-    """The watch must set up its long poll before it reads, so that a write directly after the read is not missed."""
+    """The watch must set up its long poll before it reads, so that it does not miss a write that directly follows the read."""
     table = Watched(t.nodes)
 
     def overtaken(arrival: Arrival) -> None:

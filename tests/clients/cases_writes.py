@@ -1,4 +1,4 @@
-"""Writes: what they send, and what becomes of those whose answer is lost.
+"""Writes.
 
 These cases cover the requests that each kind of write sends, batches, and retries after a lost response.
 """
@@ -193,7 +193,7 @@ def save_of_an_expiring_value_keeps_a_short_ttl(t: Trial) -> None:
 
 @case()
 def time_to_live_begins_with_the_write(t: Trial) -> None:
-    """The whole TTL is sent, however long the read before the write takes."""
+    """The library sends the full TTL, and does not subtract the time taken by the read that precedes the write."""
     t.ask("get", key="a")
     t.nodes[0].does(get=[answer(after=1.2)], multi_get=[answer(after=1.2)])
     t.ask("put", key="a", value="new", ttl_s=1)
@@ -277,7 +277,7 @@ def value_set_during_a_save(t: Trial) -> None:
         t.ask("save", key="a")
         said = [one.request["value"] for one in t.calls("put")[before:]]
         if said[0] == b"one":
-            break  # Otherwise the two saves ran in the wrong order, so try again.
+            break  # If the two saves ran in the wrong order, the loop tries again.
     expect(said == [b"one", b"two", b"two"], f"the value that was set last is lost: {said}")
 
 
@@ -409,7 +409,7 @@ def cancelled_batch_reports_what_was_written(t: Trial) -> None:
     for cancel_ms in (1500, 10000):
         said = t.told({"do": "put_many", "items": [[f"key-{at:04}", "new"] for at in range(1500)], "cancel_ms": cancel_ms})
         if any(map(is_second, t.calls("multi_put"))):
-            break  # Otherwise the call was cancelled before its second part, so try again with more time.
+            break  # If the call was cancelled before its second request, the loop tries again with more time.
     expect(said.get("error") == "cancelled", f"it gave {str(said)[:300]}")
     expect(len(said.get("failed") or []) == 500 or "written" in said["detail"] or "may or may not have been applied" in said["detail"], f"it says {str(said)[:300]}")
 

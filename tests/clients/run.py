@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Runs the cases that every client library passes: scripted nodes, and the library's test program.
+"""Runs the shared client suite, which drives a library's test program against scripted nodes. Every client library must pass it.
 
     tests/clients/run.py [--list] [--case NAME]... [--jobs N] [--tap] [--needs COMMAND] [--without FILE] PROGRAM [ARGUMENT...]
 
-PROGRAM reads commands and answers them, a line of JSON each: README.md beside this file says which. Prints a line for each
-case and "N passed, N failed, N skipped"; with --tap the same as the Test Anything Protocol, for meson.
+PROGRAM reads one JSON command per line and replies with one line, as README.md in this directory describes. This script prints a line
+for each case, and then "N passed, N failed, N skipped". With --tap, it prints the results in the Test Anything Protocol for Meson.
 """
 from __future__ import annotations
 

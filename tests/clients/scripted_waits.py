@@ -77,7 +77,7 @@ class Watched:
 
 
 def page(position: str, changes: dict[str, str | list[str] | None] | None = None, **fields: Any) -> Step:
-    """A page of a feed. A list stands for siblings, and None for a key that is gone."""
+    """Returns a step that responds with one page of a change feed. A list of values stands for siblings, and None for a removed key."""
     entries = [{"key": key, "values": [value(one) for one in ([held] if isinstance(held, str) else held or [])], "context": "of " + key}
                for key, held in (changes or {}).items()]
     return answer(position=position, changes=entries, caught_up=fields.pop("caught_up", False), **fields)

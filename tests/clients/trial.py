@@ -201,7 +201,7 @@ class Trial(Program):
 
 
 def dead_address() -> tuple[socket.socket, str]:
-    """An address that refuses connections as long as the socket is kept."""
+    """Returns a socket and its address, which refuses connections for as long as the socket stays open."""
     kept = socket.socket()
     kept.bind(("127.0.0.1", 0))
     return kept, f"127.0.0.1:{kept.getsockname()[1]}"

@@ -48,7 +48,7 @@ ALLOWED_WORLD = {
     "plugins/storage_engine/lsm/block_cache.cc": {"<mutex>"},
     # RocksDB calls these classes from whichever thread is using the database.
     **{f"plugins/storage_engine/rocksdb/{name}.h": {"<mutex>"} for name in ("commit_log", "database", "deferred_disk", "job_queue")},
-    "interfaces/kit/invariant.h": {"<cstdio>"},  # It prints the name of a failed check before the process stops.
+    "interfaces/kit/invariant.h": {"<cstdio>"},  # This header prints the name of a failed invariant before the process stops.
 }
 FORBIDDEN_SYMBOLS = re.compile(
     r"std::chrono::|std::thread|std::random_device|std::filesystem|std::basic_[io]?fstream|std::condition_variable"

@@ -1,4 +1,4 @@
-"""What auditors and other users can see on real nodes: audit files, the change history, warnings and table names."""
+"""Tests what auditors and other users can see on real nodes: audit files, the change history, warnings and table names."""
 
 import json
 import os

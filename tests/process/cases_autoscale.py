@@ -186,8 +186,8 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         self.cluster.restart(0)
         said = self.start("4")
         wait_until("a fourth member", lambda: self.members() == ["n1", "n2", "n3", "node-2"], 3 * PATIENCE_S)
-        # Ignore the reason in parentheses, which may now be that of either rack. The first run's fast clock dated both failures in the
-        # future, so the second run cannot tell which came last.
+        # Ignore the reason in parentheses, which may describe the failure of either rack. The first run's fast clock dated both failures in
+        # the future, so the second run cannot tell which failure was the later one.
         remembered = sentence.partition("(")[0]
         self.assertIn(remembered, said())
         wait_until("it is told again", lambda: remembered in self.ashlar("status"))

@@ -327,7 +327,7 @@ class OneNode(Cases):
             self.assertNotIn(b"secret", said.stderr + said.stdout)
 
     def test_interrupted_backups_and_restores_resume(self):
-        self.write_large()  # Gives the backup many files.
+        self.write_large()  # The extra data gives the backup many files.
         bucket = self.workspace.file("slow")
         os.mkdir(bucket)
         commands = {"ASHLAR_BACKUP_TO_COMMAND": "cat > %s/$ASHLAR_BACKUP_FILE" % bucket,

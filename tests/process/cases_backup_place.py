@@ -205,7 +205,7 @@ class Restoring(Places):
 
 class Retention(Places):
     def test_the_time_of_the_last_backup_survives_a_restart(self):
-        self.daemon = self.workspace.daemon("another", listen__http="127.0.0.1:0").start()  # This node has never been backed up.
+        self.daemon = self.workspace.daemon("another", listen__http="127.0.0.1:0").start()  # Use a node that has never been backed up.
         self.cli = Cli(self.daemon)
         fill(self.cli, self.daemon.client_port, "cart")
 

@@ -186,7 +186,7 @@ class Company(Certificates):
 def as_on_a_share():
     """Installs a seccomp filter that makes file systems behave like many network shares and USB disks, which do not support chown,
     chmod, fsync or RENAME_NOREPLACE."""
-    # chmod, fchmod, fchown, fsync and renameat2
+    # The numbers are those of the system calls chmod, fchmod, fchown, fsync and renameat2.
     refused = [(90, errno.EPERM), (91, errno.EPERM), (93, errno.EPERM), (74, errno.EINVAL), (316, errno.EINVAL)]
     steps = [(0x20, 0, 0, 0)]  # Loads the number of the system call.
     for call, reason in refused:

@@ -436,7 +436,7 @@ class Packages(Project):
 
 
 class Tls(Project):
-    """The libraries against a node that requires client certificates."""
+    """Tests the libraries against a node that requires client certificates."""
 
     @classmethod
     def setUpClass(cls):

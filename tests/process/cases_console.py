@@ -455,7 +455,7 @@ class Changing(Browsed):
 
 @unittest.skipUnless(is_installed(), "chromium-driver is not installed")
 class Visiting(unittest.TestCase):
-    """`ashlar playground --open`, as a first-time user experiences it."""
+    """Tests `ashlar playground --open` as a first-time user experiences it."""
 
     long = True
 

@@ -73,7 +73,7 @@ class Calls(WithProgram):
 
 
 class Composition(WithProgram):
-    """Calls that are nested in callbacks, iterations that are resumed, and stores that are used after a fork."""
+    """Tests calls that are nested in callbacks, iterations that are resumed, and stores that are used after a fork."""
 
     def setUp(self):
         super().setUp()

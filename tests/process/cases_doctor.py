@@ -1,4 +1,4 @@
-"""What `ashlar doctor` reports about a machine, before and while a node runs there."""
+"""Tests what `ashlar doctor` reports about a machine, before and while a node runs there."""
 
 import json
 import os
@@ -197,7 +197,8 @@ class OfAService(unittest.TestCase):
         self.assertTrue(self.starts())
         found = self.checks()
         self.assertIn("running; serving", found["service"]["measured"])
-        of_this_machine = {"clock", "file system"}  # These checks may fail here. For example, the file system is in memory.
+        # These checks depend on the test machine, whose file system is in memory, and so may fail.
+        of_this_machine = {"clock", "file system"}
         self.assertEqual({name for name, check in found.items() if not check["good"]} - of_this_machine, set())
         self.machine.write("/etc/ashlar/ashlar.yaml", "listen:\n  clients: 127.0.0.1:7312\n")
         self.assertFalse(self.starts())

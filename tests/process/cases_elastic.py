@@ -253,7 +253,7 @@ class Datacentres(ChangingCluster):
 
 @unittest.skipIf(SANITIZER != "none", "it takes the same ways as Elastic")
 class Alone(ChangingCluster):
-    """A single-node cluster that grows."""
+    """Tests that a single-node cluster can grow."""
 
     nodes = 1
 
@@ -284,7 +284,7 @@ if __name__ == "__main__":
 
 
 class Described(unittest.TestCase):
-    """`ashlar cluster simulate` with hypothetical clusters."""
+    """Tests `ashlar cluster simulate` with hypothetical clusters."""
 
     def simulate(self, *words, code=0):
         told = subprocess.run([command_of(BUILD), "--json", "cluster", "simulate", *words],

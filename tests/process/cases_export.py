@@ -17,7 +17,8 @@ HARD = bytes(range(256))
 
 
 def told(export):
-    """Returns the table settings and entries of an export in a comparable form, without the dots and in sorted order."""
+    """Returns the table settings and entries of an export in a comparable form: sorted, and without the dots (version IDs) of the
+    values."""
     entries, settings = [], None
     for line in export.splitlines():
         entry = json.loads(line)
@@ -215,7 +216,8 @@ class Files(unittest.TestCase):
 
     def test_an_interrupted_export_leaves_no_file(self):
         told = threading.Event()
-        # The stub node holds its last request until the signal has been sent. It then drops the request, or the export would keep waiting.
+        # The stub node holds its last request until the signal has been sent. It then drops the connection, because the export would
+        # otherwise keep waiting.
         with StubNode(**self.pages(3, lambda _: told.wait() and None)) as node:
             process = subprocess.Popen([ASHLAR, "export", "-o", self.file, "--timeout", SLOWEST_ANSWER],
                                        env=Cli(endpoints=node.endpoint).environment, stderr=subprocess.PIPE)

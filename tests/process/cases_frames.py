@@ -1,4 +1,4 @@
-"""Thrift frames as client libraries send and receive them."""
+"""Tests the transport of Thrift frames: TCP keepalive, frames that arrive in pieces, and the size limits of requests and responses."""
 
 import ctypes
 import re
@@ -43,7 +43,7 @@ class KeepAlive(unittest.TestCase):
             for _ in range(10):
                 probes = self.probes_of_a_silent_machine(daemon)
                 if probes >= 3:
-                    break  # Otherwise retry: the count of 3 is visible for only a second, and may have been missed.
+                    break  # A count of 3 is visible for only a second, so the loop tries again if it was missed.
             self.assertEqual(probes, 3)
 
     def probes_of_a_silent_machine(self, daemon):
@@ -52,7 +52,7 @@ class KeepAlive(unittest.TestCase):
         # This filter drops all incoming packets, so the kernel no longer answers the node's probes.
         drop_all = ctypes.create_string_buffer(struct.pack("HBBI", 0x06, 0, 0, 0))
         program = struct.pack("HL", 1, ctypes.addressof(drop_all))
-        connection.setsockopt(socket_options.SOL_SOCKET, 26, program)  # SO_ATTACH_FILTER
+        connection.setsockopt(socket_options.SOL_SOCKET, 26, program)  # 26 is SO_ATTACH_FILTER.
         seen = []
 
         def ended():

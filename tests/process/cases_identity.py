@@ -1,4 +1,5 @@
-"""The identity of a node: outdated copies of its data directory, clones that run beside it, and the names of former nodes."""
+"""Tests that a cluster detects a node that starts from an outdated copy of its data directory or runs twice, and that it forgets the names
+of former nodes."""
 
 import ctypes
 import os
@@ -120,7 +121,8 @@ class OlderCopy(unittest.TestCase):
         self.cluster.restart(2)
         self.cluster.wait_settled()
         self.cluster.kill(2)
-        self.cluster.restart(2)  # After a crash, the node takes a new writer ID for its dots. The restored copy must not take the same one.
+        # After a crash, a node takes a new writer ID for its dots. The old copy, which is restored below, must not take the same ID.
+        self.cluster.restart(2)
         self.cluster.wait_settled()
         keys = keys_of(b"key", 60)
         put(self.cluster, 2, keys)

@@ -59,7 +59,7 @@ class Stalling(InThreads, cases_hostile.Stalling):
 
 
 class Required(InThreads, cases_tls.Required):
-    # These cases test only the handshake, which does not involve the I/O threads.
+    # Skip these cases, because they test only the handshake, which does not involve the I/O threads.
     test_no_weak_protocol_cipher_or_signature_is_accepted = test_sslscan_finds_nothing_weak = None
 
 
@@ -72,6 +72,6 @@ class EachCall(InThreads, cases_rights.EachCall):
 
 
 class Thieves(InThreads, cases_rights.Thieves):
-    # These cases test only connections between nodes.
+    # Skip these cases, because they test only connections between nodes.
     test_an_unreachable_node_is_reported_and_can_get_the_revocation_in_its_configuration = None
     test_a_node_with_a_stolen_key_is_cut_off_unless_it_is_renewed_first = None

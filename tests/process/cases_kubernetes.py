@@ -112,7 +112,7 @@ class Rollouts(Release):
         self.repair()
         self.assertEqual(self.settle(), IN_TURN)
 
-        # Case 2: an upgrade breaks ashlar-1, the second pod that it reaches. The rollback begins with the healthy ashlar-2, which
+        # Next, an upgrade breaks ashlar-1, the second pod that it reaches. The rollback begins with the healthy ashlar-2, which
         # must wait.
         self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == "ashlar-1" and "bad" in pod["metadata"]["labels"]
         self.upgrade("podLabels.bad=yes")
@@ -123,14 +123,14 @@ class Rollouts(Release):
         self.ok("kubectl", "delete", "pod", "ashlar-1")
         self.assertEqual(self.settle(), IN_TURN[:2] + IN_TURN[:1])
 
-        # Case 3: an upgrade that would break every pod reaches only one, and the rollback needs no manual step.
+        # An upgrade that would break every pod reaches only one, and the rollback needs no manual step.
         self.kubelet.is_broken = lambda pod: "bad" in pod["metadata"]["labels"]
         self.upgrade("podLabels.bad=yes")
         wait_until("the broken pod", lambda: any(map(self.kubelet.is_broken, self.kubelet.pods.values())))
         self.ok("helm", "rollback", "ashlar", *WAIT)
         self.assertEqual(self.settle(), IN_TURN[:1])
 
-        # Case 4: ashlar-0 is broken, and only the next upgrade repairs it.
+        # Finally, ashlar-0 is broken, and only the next upgrade repairs it.
         self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == "ashlar-0" and "fixed" not in pod["metadata"]["labels"]
         wait_until("the service to drop the pod", lambda: self.served() == ["ashlar-1", "ashlar-2"])
         self.upgrade("podLabels.fixed=yes")

@@ -1,4 +1,4 @@
-"""How the CLI handles what users type: empty values, numbers, mistyped commands, synonyms and Ctrl-C."""
+"""Tests how the CLI handles what users type: empty values, numbers, mistyped commands, synonyms and Ctrl-C."""
 
 import fcntl
 import json

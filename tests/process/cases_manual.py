@@ -1,5 +1,5 @@
-"""The examples in the README and in the pages for application developers print what they show, and every command and setting that a
-page names exists."""
+"""Tests that the examples in the README and in the pages for application developers print the output that is shown, and that every command
+and setting named in the manual exists."""
 
 import glob
 import os

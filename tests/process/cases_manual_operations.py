@@ -110,7 +110,7 @@ class Procedures(WithWorkspace):
     def test_the_manual_grows_a_standalone_node_into_a_cluster_of_three(self):
         terminal = self.terminal
         terminal.check("export ASHLAR_ENDPOINTS=127.0.0.1:7311 ASHLAR_ADMIN=127.0.0.1:7312")
-        alone = self.start(1, {"node": "  name: shop-1\n"})  # The default name on a host called shop-1.
+        alone = self.start(1, {"node": "  name: shop-1\n"})  # Use the name that a node has by default on a host called shop-1.
         self.assertEqual(terminal.follow(manual.page("docs/install.md", "Install a node")), 2)
         alone.terminate()
         self.assertEqual(alone.wait(), 0)

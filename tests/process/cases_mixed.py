@@ -39,7 +39,7 @@ def load_tests(_loader, cases, _pattern):
 
 
 class Mixed(unittest.TestCase):
-    old = OLD  # The release that OLD means in this class. Subclasses override it.
+    old = OLD  # The release that the old nodes of this class run. Subclasses override it.
 
     def setUp(self):
         self.need(self.old)
@@ -287,7 +287,7 @@ class Upgrade(Mixed):
 
         try:
             turn(0, NEW)
-            turn(0, OLD)  # A downgrade while the other nodes are still old.
+            turn(0, OLD)  # Downgrade the node while the other nodes still run the old release.
             for build in (NEW, OLD, NEW) if self.can_go_back else (NEW,):
                 for number in range(3):
                     turn(number, build)

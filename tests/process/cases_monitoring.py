@@ -1,4 +1,4 @@
-"""The HTTP port: /metrics, /health and /ready, and what a node does if the port is in use."""
+"""Tests the pages /metrics, /health and /ready of the HTTP port, and what a node does if that port is in use."""
 
 import contextlib
 import os
@@ -116,7 +116,7 @@ class ReleasedNames(unittest.TestCase):
 
 
 class FromTheStart(unittest.TestCase):
-    """Metrics that must exist as soon as a node has started, and report consistent values."""
+    """Tests the metrics that must exist as soon as a node has started, and checks that their values are consistent."""
 
     @classmethod
     def setUpClass(cls):
@@ -364,7 +364,7 @@ class Ports(unittest.TestCase):
         for folder, _, names in os.walk(daemon.data):
             for name in names:
                 with open(os.path.join(folder, name), "rb") as file:
-                    if name != "lock":  # The lock file holds the PID of the last process.
+                    if name != "lock":  # Skip the lock file, because every start writes its PID there.
                         out[os.path.join(folder, name)] = file.read()
         return out
 

@@ -1,4 +1,4 @@
-"""The recipes of docs/recipes.md, taken from the page and run on three nodes: as they are printed, and with concurrent clients."""
+"""Runs the recipes of docs/recipes.md on three nodes, both exactly as the page shows them and with concurrent clients."""
 
 import concurrent.futures
 import contextlib

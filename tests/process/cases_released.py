@@ -100,7 +100,7 @@ class Released(unittest.TestCase):
 
 
 class FirstReleasedData(Released):
-    """The data of release 0.1.0."""
+    """Tests the data that release 0.1.0 wrote."""
 
     commit = "a5d4dc3"
     node_tables = 6
@@ -183,7 +183,7 @@ class FirstReleasedData(Released):
 
 
 class SecondReleasedData(FirstReleasedData):
-    """The data of release 0.2.0, which introduced rebalancing."""
+    """Tests the data that release 0.2.0 wrote. That release introduced rebalancing."""
 
     commit = "db5f110"
     playground_tables = 4
@@ -225,7 +225,7 @@ class SecondReleasedData(FirstReleasedData):
 
 
 class ThirdReleasedData(FirstReleasedData):
-    """The data of release 0.6.0. tests/released has no single-node directory for this release."""
+    """Tests the data that release 0.6.0 wrote. tests/released has no single-node directory for this release."""
 
     commit = "6073c339"
     playground_tables = 4
@@ -297,7 +297,7 @@ class NewerData(unittest.TestCase):
 
 @unittest.skipIf(SANITIZER != "none", "what is written for Ashlar is judged by the release build")
 class ReleasedInterfaces(unittest.TestCase):
-    """Configurations, scripts, clients and plugins that were written for earlier releases."""
+    """Tests that configurations, scripts, clients and plugins that were written for earlier releases still work."""
 
     long = True  # run.py starts long classes first.
 

@@ -14,7 +14,7 @@ from seats import Seats
 
 
 class DataOf08(cases_released.SecondReleasedData):
-    """The data of release 0.8.0."""
+    """Tests the data that release 0.8.0 wrote."""
 
     commit = "bcba4cb4"
     node_tables = 8
@@ -75,7 +75,7 @@ class DataOf08(cases_released.SecondReleasedData):
 
 
 class DataOf011(DataOf08):
-    """The data of release 0.11.0."""
+    """Tests the data that release 0.11.0 wrote."""
 
     commit = "eb5c532a"
     node_tables = 9

@@ -1,5 +1,5 @@
-"""Which user a certificate identifies, and for how long: multiple common names, CA chains, expiry, revocation lists and
-renewals."""
+"""Tests which user a certificate identifies, and when it stops being accepted. The cases cover multiple common names, CA chains, expiry,
+revocation lists and renewals."""
 
 import contextlib
 import http.client

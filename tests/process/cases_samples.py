@@ -44,7 +44,7 @@ class Samples(unittest.TestCase):
                 ran = terminal.follow(manual.page(name), {"```ts": "```js", "<string[]>": "", "ttl=60": "ttl=3600"}, LEFT_OUT)
                 self.assertTrue(ran or name in LIBRARIES[1:], name)
 
-    # Between them, the next two cases run each page both before and after every other page.
+    # Together, the next two cases run each page both before and after every other page.
 
     def test_the_samples_work_from_the_first_page_to_the_last(self):
         self.follow(PAGES)

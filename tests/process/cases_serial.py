@@ -58,7 +58,7 @@ class Calls(WithSeats):
     def test_only_one_of_twelve_concurrent_compare_and_sets_succeeds(self):
         expected = b""
         with concurrent.futures.ThreadPoolExecutor(12) as pool:
-            for turn in range(3):  # First the key is absent, and later it has a value that all clients have read.
+            for turn in range(3):  # In the first round the key is absent, and in later rounds it has a value that all clients have read.
                 wishes = [pool.submit(self.seats.put_if, b"12A", b"%d-%d" % (turn, who), expected, who % 3) for who in range(12)]
                 answers = [wish.result() for wish in wishes]
                 winners = [who for who, answer in enumerate(answers) if answer.stored]

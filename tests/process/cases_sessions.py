@@ -76,7 +76,7 @@ with app.test_request_context(headers={"Cookie": "session=" + sys.argv[1]}):
 class Starlette(Framework, KeptAtLogin, OwnCookie, AsgiApp, unittest.TestCase):
     word = "ashlar.starlette"
     test_the_released_library_can_read_and_change_the_same_sessions = None  # The released library has no adapter for Starlette.
-    test_a_node_can_be_killed_without_losing_a_session = None  # The adapter makes the same calls as Flask's, which runs this case.
+    test_a_node_can_be_killed_without_losing_a_session = None  # The Flask class runs this case, and both adapters make the same calls.
 
     @unittest.skipUnless(all(map(importlib.util.find_spec, ("fastapi", "httpx"))), "there is no FastAPI here: tools/frameworks runs this")
     def test_the_example_of_the_readme_works(self):

@@ -1,4 +1,4 @@
-"""Signals, closed descriptors, and logs that nobody reads."""
+"""Tests how a node handles signals, closed standard descriptors, and a log pipe that nobody reads."""
 
 import fcntl
 import os

@@ -310,7 +310,7 @@ func main() {
 
 
 class Spans(Project):
-    """The libraries' tracing hooks, and the OpenTelemetry examples of their READMEs, against a node with a slow disk."""
+    """Tests the libraries' tracing hooks, and the OpenTelemetry examples of their READMEs, against a node with a slow disk."""
 
     @classmethod
     def setUpClass(cls):

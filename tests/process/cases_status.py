@@ -1,4 +1,4 @@
-"""The first line and the exit code of `ashlar status`, while all nodes are up and while some are down."""
+"""Tests the first line and the exit code of `ashlar status`, while all nodes are up and while some are down."""
 
 import re
 

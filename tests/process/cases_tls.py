@@ -1,4 +1,4 @@
-"""TLS on the client, admin and HTTP ports: which clients are admitted, and what the rejected ones are told."""
+"""Tests TLS on the client, admin and HTTP ports: which clients are admitted, and which error a rejected client gets."""
 
 import concurrent.futures
 import contextlib
@@ -35,7 +35,7 @@ def client_hello(authority):
 
 
 class Required(unittest.TestCase):
-    """A node that requires client certificates."""
+    """Tests a node that requires client certificates."""
 
     @classmethod
     def setUpClass(cls):

@@ -195,7 +195,8 @@ class Nodes(UnderLoad):
         cluster.is_plain = False  # From here on, the clients use certificates.
         self.under_load(cluster, lambda: change("both", "required"))
         for daemon in cluster.daemons:
-            self.assertEqual(self.answer_to_a_stranger(daemon.background_port, b"\xff\0\0\0\0\0\0\0\1\x7f"), b"")  # The greeting of ZeroMQ.
+            # These bytes begin a ZeroMQ greeting.
+            self.assertEqual(self.answer_to_a_stranger(daemon.background_port, b"\xff\0\0\0\0\0\0\0\1\x7f"), b"")
             self.assertEqual(self.answer_to_a_stranger(daemon.peer_port, b"ASH1"), b"")
         self.under_load(cluster, lambda: change("required", "both"))
         cluster.is_plain = True
@@ -216,8 +217,8 @@ class Nodes(UnderLoad):
         with Store(first.client_port, tls=stolen) as thief:
             self.under_load(cluster, lambda: renew("--all"))
             self.under_load(cluster, lambda: renew("--authority"))
-            # The cluster last saw the load's clients with the old certificates. Connect with the new ones, so that only the thief is still
-            # listed as using an old file.
+            # The cluster last saw the clients of the background load with their old certificates. Connect with the new certificates, so
+            # that only the stolen certificate is still listed as outdated.
             with cluster.store(0):
                 wait_until("all but the thief", lambda: len(left()) == 1)
             self.assertRegex(left()[0], r"^client admin \(uses an older file, connected\)$")

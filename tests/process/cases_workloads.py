@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from xml.etree import ElementTree
 
-import cluster  # noqa: F401 (the scripts use it, so a change to it must rerun these cases)
+import cluster  # noqa: F401 (imported so that a change to this module, which the benchmarks use, reruns these cases)
 from harness import BUILD, PATIENCE_S, ROOT
 
 SCRIPTS = os.path.join(ROOT, "tests", "bench")

@@ -29,7 +29,7 @@ class Kubelet:
         self.jobs = []
         self.stops = []  # For each stopped node, its name and whether a quorum write succeeded afterwards.
         self.errors = []
-        self.pods = {}  # By UID.
+        self.pods = {}  # The pods as the API server last listed them, by UID.
         self.closed = threading.Event()
         self.threads = []
         for number in range(len(machines.addresses) - 2):

@@ -54,7 +54,7 @@ echo "127.0.0.1 localhost machine seed.test" > etc/hosts
 echo machine > etc/hostname
 echo 0123456789abcdef0123456789abcdef > etc/machine-id
 touch etc/fstab
-# Hardware, logins and networks are the business of the machine around.
+# Mask the units for hardware, logins and networking, which the host machine manages.
 for unit in systemd-udevd systemd-udev-trigger systemd-logind systemd-networkd systemd-timesyncd systemd-resolved \
             systemd-update-utmp systemd-binfmt systemd-modules-load systemd-hwdb-update; do
     ln -sf /dev/null "etc/systemd/system/$unit.service"

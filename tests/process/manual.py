@@ -68,7 +68,8 @@ def page(name, *headings):
 
 
 def section(text, heading):
-    prose = BLOCK.sub(lambda block: re.sub(r"[^\n]", " ", block[0]), text)  # blanks out code, so that a comment is not taken for a heading
+    # Blank out the code blocks, so that a shell comment is not mistaken for a heading.
+    prose = BLOCK.sub(lambda block: re.sub(r"[^\n]", " ", block[0]), text)
     start = re.search(r"^(#+) %s$" % re.escape(heading), prose, re.M)
     if not start:
         raise AssertionError("there is no section %r" % heading)
@@ -109,7 +110,7 @@ class Terminal:
         path = os.pathsep.join([os.path.dirname(ASHLAR), os.path.dirname(ASHLARD), os.environ["PATH"]])
         self.environment = clean_environment(**{"PATH": path, "NO_COLOR": "1", "ASHLAR_TIMEOUT": SLOWEST_ANSWER,
                                                 "PYTHONPATH": os.path.join(ROOT, "clients", "python"), **environment})
-        self.show = False  # print the real output, and report differences without failing
+        self.show = False  # If set, the real output is printed, and differences are reported without failing.
 
     def run(self, command):
         """Runs a command on a pseudo-terminal, and returns its exit code and everything that it printed."""

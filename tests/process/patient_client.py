@@ -5,7 +5,7 @@ import itertools
 import os
 import time
 
-import client  # noqa: F401  (knows where the generated code is)
+import client  # noqa: F401  (importing it puts the generated Thrift code on the path)
 from thrift.protocol.TBinaryProtocol import TBinaryProtocolAccelerated
 from thrift.transport.TSocket import TSocket
 from thrift.transport.TTransport import TFramedTransport

@@ -154,8 +154,8 @@ class Root:
         self.name = name
         self.path = workspace.file(name)
         self.process = None
-        workspace.daemons.append(self)  # Registered first, so that nothing stays mounted when the workspace is deleted.
-        changes = self.path + ".changes"  # A tmpfs, because an overlay's upper directory must not lie within its lower one.
+        workspace.daemons.append(self)  # Register this root first, so that it is unmounted before the workspace is deleted.
+        changes = self.path + ".changes"  # This directory is a tmpfs, because an overlay's upper directory must not lie within its lower one.
         os.mkdir(self.path)
         os.mkdir(changes)
         run("mount", "-t", "tmpfs", "tmpfs", changes)
@@ -167,7 +167,7 @@ class Root:
         run("mount", "-t", "tmpfs", "tmpfs", self.path + "/dev")
         for name in ("null", "zero", "full", "random", "urandom"):
             run("cp", "--archive", "/dev/" + name, self.path + "/dev")
-        # Otherwise every installation would index all man pages of the host.
+        # Disable man-db's automatic update, or every installation would index all man pages of the host.
         with contextlib.suppress(FileNotFoundError):
             os.remove(self.file("/var/lib/man-db/auto-update"))
 

@@ -55,7 +55,7 @@ const server = app.listen(0, '127.0.0.1', () => console.log(server.address().por
 
 def work_on(session, log_in, log_out, set_life=None, add="", value="x", remove="", end=False, login=False, life=None, wait=lambda: None, then=None):
     """The request handler that all Python applications share. `then` names a key that is set last, after any logout."""
-    len(list(session.keys()))  # Loads the session.
+    len(list(session.keys()))  # Listing the keys makes the framework load the session.
     wait()
     if login:
         log_in()

@@ -1,4 +1,4 @@
-"""Knows which tests a build directory has, what each needs, and which of them a name refers to. It builds no C++ code."""
+"""Lists the tests of a build directory and their build targets, and resolves test names to tests. It builds no C++ code."""
 from __future__ import annotations
 
 import dataclasses

@@ -43,7 +43,7 @@ class Progress:
         try:
             print(f"{minutes:2}:{seconds:02}  {text}\n", end="", flush=True)
         except BrokenPipeError:
-            pass  # SIGPIPE ends the run.
+            pass  # The failed write has also raised SIGPIPE, which ends the run.
         except OSError as error:
             report_lost_output(error)
             os.kill(os.getpid(), signal.SIGTERM)

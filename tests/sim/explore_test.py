@@ -20,7 +20,7 @@ class Explore(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.list = pathlib.Path(folder.name, "failed_seeds.txt")
         self.list.write_text("# A comment.\n", encoding="utf-8")
-        self.buggy = pathlib.Path(folder.name, "buggy-sim")  # The real simulator, with syncs that do nothing.
+        self.buggy = pathlib.Path(folder.name, "buggy-sim")  # This script runs the simulator with an injected bug: syncs do nothing.
         self.buggy.write_text(f'#!/bin/sh\nexec {shlex.quote(SIMULATOR)} --sabotage 1 "$@"\n', encoding="utf-8")
         self.buggy.chmod(0o755)
 

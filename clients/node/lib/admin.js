@@ -12,7 +12,7 @@ const PORT = 7312
 const TIMEOUT_MS = 10_000 // This is longer than for other calls, because all members must agree on a new table.
 const OPENING_MS = 2000
 const PAUSE_MS = 100
-const SHARES = 3 // One attempt may take at least a third of the timeout, but never all of it, so that other nodes can be tried.
+const SHARES = 3 // The timeout is divided among at most this many nodes, so that a node that hangs leaves time to try the others.
 const HEARD_MS = 10_000 // the time within which every node is expected to learn of a new table
 
 /** @typedef {import('./caller.js').Caller} Caller */

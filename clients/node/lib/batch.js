@@ -161,7 +161,7 @@ class Batches {
         return PASSING.has(answer[code]) && !(unsure && this.caller.tables.unsafe(this.kind.name, overwrites))
       })
       if (again.length < part.length) {
-        // Some items are done, so the rest may just not have fitted into the response. Retry the rest with a fresh timeout.
+        // Some items succeeded, so the others may have failed only because the response was full. Retry them with a fresh timeout.
         pause = FIRST_PAUSE_MS
         limit.begin()
       } else {

@@ -74,7 +74,7 @@ function consistency(writer, level, write) {
   writer.stop()
 }
 
-/** The node was found unusable from its response to `hello`, so the request itself was not sent. */
+/** The node's response to `hello` showed that it cannot serve requests, so the request was not sent. */
 class Refused extends Error {
   /** @param {Refusal} bad */
   constructor(bad) {
@@ -169,7 +169,7 @@ class Caller {
     /** @type {Node | undefined} */
     let only
     /** @type {Node | undefined} */
-    let again // an overloaded node that has asked for a retry after a delay, and gets the next attempt
+    let again // the node for the next attempt, if that node is overloaded and has asked for a delayed retry
     let stayUntil = 0
     let pause = FIRST_PAUSE_MS
     let unsure = false
@@ -187,13 +187,13 @@ class Caller {
       again = undefined
       if (limit.endsAtHang) limit.listen(this.onHang(node, () => limit.end('the node does not respond to heartbeats')))
       const tryMs = this.#tryMs(limit.timeout - waitMs)
-      // A long poll gets the whole timeout, or a feed whose pages always take longer than one attempt would stall.
+      // A long poll may use the whole timeout. Otherwise a feed would never advance if each page took longer than the time for one attempt.
       const answerMs = dedicated ? limit.timeout - waitMs : tryMs
       const openingMs = dedicated ? Math.max(tryMs, DEDICATED_OPENING_MS)
         : this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? FAR_OPENING_MS : tryMs
       const pool = dedicated?.poolAt(node) ?? node
       let began = performance.now()
-      let queued = false // If the call failed while it was queued in the client, the node is not at fault.
+      let queued = false // whether the call failed while queued in the client, which is not the node's fault
       let sent = 0
       let wait = 0
       let throttled = false // whether the node is healthy but overloaded, and has said when to retry
@@ -325,7 +325,8 @@ class Caller {
         await limit.pause(ms).catch(why => { throw fail(why.message) })
       }
       if (limit.left <= 0) throw fail('the call timed out')
-      // No attempt was applied, so retry with a new request ID, because a serial table rejects old IDs for a key that is written often.
+      // No attempt was applied, so retry with a new request ID. A serial table remembers only a key's recent request IDs, and rejects older
+      // ones.
       if (!unsure && settles()) id = newId()
       if (throttled) continue // Rate-limited retries are not charged to the retry budget, or one throttled table would exhaust it.
       if (this.#budget < 1) throw fail('retries are suspended because too many calls are failing')

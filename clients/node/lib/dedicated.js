@@ -82,7 +82,8 @@ class Dedicated {
 
   /** @param {Node} node */
   succeeded(node) {
-    // Only a second success resets the backoff, because a node may answer the first request but refuse every long poll.
+    // Reset the backoff only at a node's second success in a row. A node may answer the first request, which does not wait, and then refuse
+    // every long poll.
     if (this.node === node) this.#longest = FIRST_PAUSE_MS
     this.node = node
     this.asked.clear()

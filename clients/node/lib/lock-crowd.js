@@ -32,13 +32,13 @@ class Crowd {
    */
   pauseAfter(holder, hasRead) {
     const rival = holder?.toString('latin1', 0, STORE_BYTES)
-    // Count attempts that read the lock as free and still lost it. If it is held only briefly, these are the only sign of competition.
+    // An attempt that read the lock as free but failed to acquire it has lost a race. If the lock is held only briefly, lost races are the
+    // only sign of competition.
     this.#races = rival === undefined ? this.#races + Number(hasRead) : 0
     const hasLost = rival === undefined ? this.hasPaused || this.#races > 1 : this.#rival !== undefined && rival !== this.#rival
     this.#rival = rival ?? this.#rival
     this.hasPaused = hasLost && ++this.#losses % WATCH_EVERY !== 0
-    // Forget the last holder before watching again. The lock has changed hands during the pauses, and that change must not count as another
-    // lost race.
+    // Forget the last holder before watching again. Otherwise a change of holder during the pauses would count as another lost race.
     if (hasLost && !this.hasPaused) this.#rival = undefined
     return this.hasPaused ? PAUSES_MS[Math.min(this.#losses, PAUSES_MS.length) - 1] * (2 + Math.random()) / 3 : 0
   }

@@ -17,7 +17,7 @@ class LockQueue {
   /** @type {Set<LockWaiter>} */
   waiters = new Set()
   #stop = new AbortController()
-  /** Whether a long poll is in progress, or has ended without the first caller in the queue having noticed yet. */
+  /** True from the start of a long poll until the first caller in the queue has collected its result. */
   #waiting = false
   /** @type {{ error?: unknown } | undefined} the result of the last long poll */
   #outcome
@@ -100,7 +100,7 @@ class LockWaiter {
     return this.#queue.waiter.isSubscribed
   }
 
-  /** Whether the caller has just paused instead of making a long poll, so that no heartbeats have checked the nodes meanwhile. */
+  /** Whether the caller has just paused instead of making a long poll. No heartbeats are sent in a pause, so a node may hang unnoticed. */
   get hasPaused() {
     return this.#crowd.hasPaused
   }

@@ -30,13 +30,16 @@ class Lock {
   #holder
   /** @type {Buffer} */
   #context = Buffer.alloc(0)
-  /** When the lock expires. The TTL is counted from before the write was sent, so the lock never expires later here than on the nodes. */
+  /**
+   * When the lock expires. The TTL is counted from just before the write was sent, so the holder sees the lock expire no later than the
+   * nodes do.
+   */
   #until = 0
   /** Why the last renewal failed, or empty if it succeeded. */
   #why = ''
   /** @type {OutcomeUnknown | undefined} the last attempt to take the lock that may have been applied */
   #unknown
-  /** When the other holder's lease expires, as the last attempt read it. */
+  /** When the other holder's lease expires, according to the last attempt to acquire the lock. */
   #expiry = 0
   /** @type {Buffer | undefined} the other holder's value, if the last attempt has read it */
   #other

@@ -37,7 +37,7 @@ class Node {
   #known = false
   #openedAt = -Infinity
   /**
-   * When a call first gave up waiting for this node, if the node has not responded since.
+   * When a call first timed out at this node. Any response resets it.
    * @type {number | undefined}
    */
   #silent
@@ -181,7 +181,7 @@ class Node {
 
   /** Explains why a call is still waiting for a connection. */
   get busy() {
-    // If a ready connection has room, it became ready just as the call timed out, so that is also reported as "still connecting".
+    // A connection may have become ready just as the call timed out. That also counts as "still connecting".
     if (this.#open.some(one => !one.hello || one.load < CALLS_MAX)) return 'still connecting'
     return `all ${this.options.connections} connections are busy with ${CALLS_MAX} calls each`
   }

@@ -328,7 +328,7 @@ class Requests {
     const { good, unsure, expires } = await this.#send(PUT_IF, entry, data, options, limit, onlySerial)
     const stored = good[api.PutIfResponse.stored]
     if (stored) written(entry, data, good[api.PutIfResponse.context], expires, good[api.PutIfResponse.written_us])
-    else if (unsure && !this.serial) { // The conflict may be with this call's own first attempt. Only a serial table can tell.
+    else if (unsure && !this.serial) { // The conflict may be with this call's own first attempt. Only a serial table rules that out.
       throw new OutcomeUnknown('the write may or may not have been applied: the response to the first attempt was lost, ' +
         'and the key has changed since', CODES.CONFLICT)
     }

@@ -39,7 +39,8 @@ class Predecessor {
   }
 
   /**
-   * Whether the key was copied from the old session. The same object counts as a copy even if it was modified since, as Passport does.
+   * Whether the key was copied from the old session. A value that is the same object as in the old session counts as copied even if it has
+   * been modified, because Passport modifies its object in place.
    * @param {any} data
    * @param {Parts} parts
    * @param {string} key

@@ -27,7 +27,7 @@ const [TOMBSTONE_BYTES, TOMBSTONE_OVERHEAD] = [1024, 24]
 const COMPRESSED = Buffer.from('\0z')
 const EXPANDED_MAX = 16 << 20
 
-/** Records to be stored compressed. Libraries before 0.8 cannot read that form, so it is used only for what does not fit otherwise. */
+/** The records to store in compressed form. Libraries before 0.8 cannot read that form, so only oversized records are compressed. */
 const toCompress = new WeakSet()
 
 /** @param {SessionRecord} record @returns {SessionRecord} */
@@ -65,8 +65,8 @@ const valuesOf = record => Object.fromEntries(Object.entries(record?.keys ?? {})
 const later = (a, b) => a[0] > b[0] || (a[0] === b[0] && JSON.stringify(a) > JSON.stringify(b))
 
 /**
- * Merges the siblings of a session. A record that marks the session as ended wins over a live one, and a logout wins over other endings.
- * Among live records, the latest change of each session key wins.
+ * Merges the siblings of a session. An end marker wins over a live record, and the marker of a logout wins over a marker that names a new
+ * session ID. Among live records, the latest change of each session key wins.
  * @param {SessionRecord[]} all
  * @returns {SessionRecord}
  */

@@ -26,7 +26,7 @@ function stream(requests, kind, options, source) {
     const dedicated = new Dedicated(requests, { timeout: options?.timeout, consistency: options?.consistency, signal: stop.signal })
     const abort = () => {
       stop.abort(signal?.reason)
-      dedicated.close() // The program may never call next() again.
+      dedicated.close() // Close the connection now, because the program may never call next() again.
     }
     if (signal) events.setMaxListeners(0, signal)
     signal?.addEventListener('abort', abort, { once: true })

@@ -1,4 +1,4 @@
-// The calls of a table.
+// The Table class, whose methods are the operations that an application calls on a table.
 
 const api = require('./api.js')
 const { Batches } = require('./batch.js')

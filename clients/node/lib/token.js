@@ -33,7 +33,7 @@ function finish(h) {
   return h ^ (h >> 32n)
 }
 
-/** @param {Buffer} key of 17 to 240 bytes */
+/** @param {Buffer} key a key of 17 to 240 bytes */
 function long(key) {
   const size = key.length
   let h = BigInt(size) * PRIME_1
@@ -47,7 +47,7 @@ function long(key) {
   return finish((h + mix(key, size - 16, 119)) & M)
 }
 
-/** @param {Buffer} key of up to 240 bytes @returns {bigint} */
+/** @param {Buffer} key a key of up to 240 bytes @returns {bigint} */
 function xxh3(key) {
   const size = key.length
   if (size > 16) return long(key)

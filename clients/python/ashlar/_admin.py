@@ -17,7 +17,7 @@ from .errors import CONFLICT, INVALID_REQUEST, OutcomeUnknown, Rejected, Unavail
 
 PORT = 7312
 PAUSE = 0.1
-SHARES = 3  # With several nodes, each attempt gets at least 1/SHARES of the timeout.
+SHARES = 3  # The timeout is divided among at most this many nodes, so that a node that hangs leaves time to try the others.
 HEARD = 10.0  # seconds within which every node is expected to learn of a new table
 
 

@@ -34,7 +34,7 @@ Method = TypeVar("Method", bound=Callable[..., Any])
 
 
 class NoNumber(Exception):
-    """Aborts the update of a key that does not exist."""
+    """Raised inside update() to abort an increment if the key does not exist."""
 
 
 def is_over(life: Life) -> bool:
@@ -213,7 +213,8 @@ class Cache:
         try:
             return send()
         except Missing:
-            # Only now send the TTL, which creates the key. In the first attempt, it would have made a number without expiry expire.
+            # The key is missing, so send the increment again with a TTL, which creates the key. The first attempt omits the TTL, because it
+            # would also be applied to an existing counter that has none.
             if new_ttl is None:
                 raise
             return send(ttl_of(new_ttl))
@@ -225,8 +226,7 @@ class Cache:
     def make_counter(self, key: str) -> bool:
         """Rewrites a serialized integer as decimal text, and returns False if the key holds any other value.
 
-        The rewrite is left to the first increment because older libraries cannot read the decimal form. They can therefore still read any
-        integer that was never incremented."""
+        Older libraries cannot read the decimal form, so an integer is converted only when it is first incremented."""
         entry = self.table.get(key)
         data = entry.value_or(b"")
         if not data or data[0] in DECIMAL:

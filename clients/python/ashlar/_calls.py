@@ -261,7 +261,8 @@ class Calls(Generic[V]):
         stored = bool(good.get(api.PUT_IF_RESPONSE_STORED))
         if stored:
             entry._saved(data, good.get(api.PUT_IF_RESPONSE_CONTEXT, b""), ttl, good.get(api.PUT_IF_RESPONSE_WRITTEN_US))
-        elif request.landed and not self.serial:  # The conflict may be with this call's own first attempt. Only a serial table can tell.
+        # The conflict may be with this call's own first attempt. Only a serial table rules that out.
+        elif request.landed and not self.serial:
             raise OutcomeUnknown("the write may or may not have been applied: the response to the first attempt was lost, and the key has changed since")
         return stored
 

@@ -13,7 +13,7 @@ from concurrent.futures import Future
 from typing import Callable, Deque, Dict, Generator, Hashable, NamedTuple, Tuple, Union
 
 Subject = Tuple[Hashable, ...]  # identifies a queue: the table, the key and, for a lock, the event loop
-WINDOW_MIN, WINDOW_MAX = 0.005, 0.25  # seconds
+WINDOW_MIN, WINDOW_MAX = 0.005, 0.25  # the smallest and the largest backoff window, in seconds
 AGEING, SHRINK_MAX = 0.25, 5  # a pause is divided by 1 + (age of the call) / AGEING, but by no more than SHRINK_MAX
 STALL = 0.25  # seconds after which the caller at the head of a queue is skipped
 FORGET = 1.0  # seconds without an update after which a key no longer counts as contended

@@ -80,7 +80,7 @@ for one in USES:
 
 
 class Outcome(NamedTuple):
-    """What became of a session at the end of a request."""
+    """The result of saving a session at the end of a request."""
 
     name: str              # the session ID for the cookie, or empty if the cookie must not be set
     values: Values         # the stored values, including the changes of concurrent requests
@@ -130,7 +130,8 @@ def save_changes(request: Request) -> Steps[Optional[Found]]:
     entry = yield from sessions.read(request.name)
     stored = yield from sessions.save(request.name, request.was, request.now, request.lifetime, entry=entry)
     if stored:
-        with contextlib.suppress(AshlarError):  # The write has succeeded, so a failure of this check for a concurrent change of ID is ignored.
+        # Check whether another request has moved the session to a new ID meanwhile. The write has succeeded, so errors are ignored.
+        with contextlib.suppress(AshlarError):
             entry = yield from sessions.calls.get(request.name, None, None, None)
     if entry.value and entry.value.get("ended"):
         yield from request.forward(entry.value)

@@ -34,7 +34,8 @@ def discard(task: "asyncio.Future[socket.socket]") -> None:
 
 
 async def first_to_connect(addresses: List[Address]) -> socket.socket:
-    """Starts the next address when the previous one fails or stays silent, and returns the first socket that connects."""
+    """Tries the addresses in turn and returns the first socket that connects. The next attempt starts as soon as the previous one fails or
+    is slow."""
     untried = list(addresses)
     attempts: List["asyncio.Future[socket.socket]"] = []
     failure: BaseException = OSError("the host name has no address")

@@ -109,7 +109,7 @@ class Feed(Generic[V]):
         else:  # The feed is stalled, as during rebalancing, and the node responded at once. Pause to avoid a busy loop.
             yield self.backoff.pause()
 
-    advance = changes  # The `around` hook reports the generator's name, so the method is defined as `changes`.
+    advance = changes  # The method is defined as `changes` because the `around` hook reports the name of the generator.
 
     def judge_node(self, page: Fields) -> None:
         """Switches to another node if the feed cannot catch up because the current node cannot reach the change logs of some other

@@ -45,7 +45,8 @@ class Lease:
         queue = hash((SALT, os.getpid(), id(calls.core), self.loop)) % 2**64
         self.holder = b'"%016x%s"' % (queue, os.urandom(8).hex().encode())  # The quotes make the value readable both as text and as JSON.
         self.context, self.token, self.released = b"", 0, False
-        # When the lock expires. The TTL is counted from before the write was sent, so the lock never expires later here than on the nodes.
+        # When the lock expires. The TTL is counted from just before the write was sent, so the holder sees the lock expire no later than
+        # the nodes do.
         self.until = 0.0
         self.why = ""  # why the last renewal failed, or empty if it succeeded
         self.unknown: Optional[OutcomeUnknown] = None  # The last attempt to acquire the lock that may have been applied.
@@ -89,7 +90,7 @@ class Lease:
         turn.set_running_or_notify_cancel()  # Mark the future as running, so that cancelling an asyncio wait for it does not cancel it.
         try:
             queue = waiters.join(subject, turn)
-            # The first waiter is passed over if it makes no progress, as when a hook blocks its thread.
+            # The first waiter is skipped if it makes no progress for this long, for example because a hook blocks its thread.
             stall = WAIT + 3 * self.timeout
             while not turn.done() and self.clock() < end and not core.closed:
                 yield Wait(turn, max(min(queue.moved + stall, end) - self.clock(), 0.001))
@@ -142,7 +143,8 @@ class Lease:
         return (yield from self.calls.read(self.key, limits))
 
     def left_behind(self, failure: BaseException) -> Optional[OutcomeUnknown]:
-        """Returns the error of a write that may have acquired the lock although lock() has failed or was cancelled, or None."""
+        """After lock() has failed or was cancelled, returns the OutcomeUnknown of a write that may still have acquired the lock, or None if
+        there is no such write."""
         return failure.__cause__ if isinstance(failure.__cause__, OutcomeUnknown) else self.unknown
 
     def abandon(self) -> Steps[None]:

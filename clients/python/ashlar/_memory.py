@@ -72,7 +72,7 @@ class Table:
 
 
 class Place:
-    """The simulated node, whose tables all stores with the same address share."""
+    """The simulated node. All stores with the same memory:// address share its tables."""
 
     def __init__(self, entry_bytes: int) -> None:
         self.entry_bytes = entry_bytes

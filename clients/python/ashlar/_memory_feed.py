@@ -55,7 +55,7 @@ class ChangeLog:
         self.keys.pop(key, None)
         self.keys[key] = self.groups[self.group_of(key)] = self.last
         while self.waiting:
-            with contextlib.suppress(InvalidStateError, KeyError):  # The waiter was cancelled, or is gone.
+            with contextlib.suppress(InvalidStateError, KeyError):  # The waiter may have been cancelled or removed.
                 self.waiting.pop().set_result(None)
 
     def next_write(self) -> "Future[None]":

@@ -44,7 +44,8 @@ class Nodes:
         self.resting: Dict[str, Rest] = {}
         self.quiet_until: Dict[str, float] = {}  # for each node, the time until which further failures are not logged
         self.logged_as_failing: Set[str] = set()  # the nodes that were logged as failing and have not recovered
-        # For each node, since when it has answered no call. This detects a hang even if each call's timeout is too short to do so.
+        # For each node, when a call first timed out there; any response removes the entry. This detects a hang even if each call's timeout
+        # is too short to do so.
         self.silent: Dict[str, float] = {}
         self.names: Dict[str, str] = {}  # the host name that each address was resolved from, which its certificate must match
         self.looked = -NEVER

@@ -79,8 +79,8 @@ def given_up(request: Optional[Try], why: BaseException) -> None:
 
 
 def new_id() -> bytes:
-    """Returns an encoded request ID field. The ID begins with the current time, so that a serial table can tell a new write from the retry
-    of a write that it has forgotten."""
+    """Returns an encoded request ID field. The ID begins with the current time, because a serial table remembers only recent IDs. From the
+    time, the table can tell whether an unknown ID is new or may have been forgotten."""
     return codec.text(api.REQUEST_OPTIONS_REQUEST_ID, (time.time_ns() // 10**6).to_bytes(6, "big") + b"ms" + os.urandom(8))
 
 
@@ -357,8 +357,8 @@ class Core(Nodes):
     # The ring.
 
     def first_ring(self, limits: Limits, needed: bool) -> Steps[None]:
-        """Fetches the ring before the first call. Concurrent calls do not wait for it and go to any node, unless the ring is `needed`, as
-        it is for a CRDT operation."""
+        """Fetches the ring before the store's first call. While one call does so, concurrent calls go to any node without waiting. With
+        `needed`, as for a CRDT operation, each call fetches the ring itself."""
         if not needed and not self.turn("asking", limits.end):
             return
         try:
@@ -372,8 +372,8 @@ class Core(Nodes):
             self.asking = 0.0
 
     def turn(self, what: str, end: float) -> bool:
-        """Reserves the fetching of the ring for this call until `end`, and returns False if another call has reserved it. `what` names the
-        attribute that holds the reservation. It has a deadline because an interrupted call may never clear it."""
+        """Reserves the fetching of the ring for this call, and returns False if another call has reserved it. `what` names the attribute
+        that holds the reservation. The reservation expires at `end`, because an interrupted call may never clear it."""
         with self.lock:
             if getattr(self, what) > self.clock():
                 return False

@@ -20,7 +20,7 @@ READS_MAX = 8  # the maximum number of records to read when following a session 
 class Successor(NamedTuple):
     entry: Entry[Record]
     record: Record
-    is_open: bool  # False if any change of ID on the way to this session was a login, rather than the removal of the last key.
+    is_open: bool  # True if each change of ID on the way to this session was caused by the removal of its last key, and none by a login.
 
 
 def successors(sessions: Sessions, marker: Record) -> Steps[List[Successor]]:
@@ -81,7 +81,7 @@ class Request:
         return stored
 
     def left_after(self, marker: Record) -> Steps[Tuple[Values, Values]]:
-        """Handles a session that another request has already moved to a new ID, as when a login is sent twice. Returns two subsets of that
+        """Handles a session that another request has already moved to a new ID, as when a login is sent twice. Returns two subsets of the
         new session's values: those that this request may copy, and those that it may overwrite."""
         for entry, record, _ in (yield from successors(self.sessions, marker)):
             values, is_next = values_of(record), entry.key in marker["next"]

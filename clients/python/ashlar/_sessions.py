@@ -42,8 +42,8 @@ Lifetime = Callable[[Values], Life]
 class Found(NamedTuple):
     values: Values
     parts: Values  # a snapshot of the values, to detect changes
-    until: float   # when it expires, as time.time()
-    given: float   # the TTL that it was written with
+    until: float   # when the session expires, on the clock of time.time()
+    given: float   # the TTL in seconds with which the session was written
 
     @property
     def left(self) -> float:
@@ -62,7 +62,7 @@ class Sessions:
 
     def changes(self, was: Values, now: Mapping[str, Any], current: Values) -> Values:
         """Returns the session keys that a request has set, by comparing `now` with the snapshot `was`. A key that another request has
-        removed from `current` stays removed, because that may have been a logout."""
+        removed from `current` is left out, because the removal may have been a logout."""
         return {key: value for key, value in now.items() if key not in was or key in current and was[key] != self.snapshot(value)}
 
     def found(self, entry: Entry[Record]) -> Optional[Found]:
@@ -170,7 +170,8 @@ class Sessions:
                 return found
             entry = yield from self.read(name, touch=life.seconds)
             touched = self.found(entry)
-            # Done, unless another request has just shortened the lifetime. The TTL is then too long, and the write below corrects it.
+            # The touch is enough unless another request has just shortened the lifetime. In that case the TTL is now too long, and the
+            # write below corrects it.
             if not touched or touched.given >= found.given:
                 return touched
         return (yield from self.save(name, {}, {}, lifetime, entry=entry))

@@ -25,7 +25,7 @@ class Connection(asyncio.Protocol):
         self.waiting: Dict[int, "asyncio.Future[bytes]"] = {}
         self.given_up: Set[int] = set()  # the sequence numbers of abandoned calls whose responses are outstanding
         self.load, self.closed, self.heard = 0, False, 0.0
-        self.asked = 0.0  # when the client began to wait for the node, which is the time of the first request since data last arrived
+        self.asked = 0.0  # when the client sent its first request after it last received data from the node
         self.transport: Optional[asyncio.Transport] = None
         self.plug: Optional[socket.socket] = None
         self.ready: Optional["asyncio.Task[Optional[Exception]]"] = None  # the task that opens the connection, until it has succeeded
@@ -104,7 +104,7 @@ class Connection(asyncio.Protocol):
 
         def late() -> None:
             nonlocal timer
-            if self._unsent:  # uvloop may run timers before the callback that sends.
+            if self._unsent:  # uvloop may run this timer before the callback that sends the queued requests.
                 self.flush()
             if call.done():
                 return
@@ -144,7 +144,7 @@ class Loop:
 
     def __init__(self, loop: asyncio.AbstractEventLoop, parent: Optional[Loop] = None) -> None:
         self.loop, self.process, self.parent = loop, os.getpid(), parent
-        self.children: Set[Loop] = set()  # the Loop objects of the store's long-poll connections, which are closed with this one
+        self.children: Set[Loop] = set()  # the Loop objects of the store's long polls; closing this object closes them too
         if parent:
             parent.children.add(self)
         self.peers: Dict[str, Peer] = {}

@@ -26,7 +26,8 @@ OVERDUE_MIN, OVERDUE_MAX = 0.05, 1.0  # seconds between reads of a value that ha
 # The longest pause of a lock waiter, in seconds, after it has lost the race for the lock once, twice, and more often.
 CROWD_PAUSES = (0.05, 0.3, 0.65)
 WATCH_EVERY = 12  # A polling lock waiter makes one long poll after this many lost races, so that waiters with long polls cannot starve it.
-NEXT_WRITE = -1  # A made-up response field. The in-memory store cannot hold a long poll, so it puts a future for the next write here.
+# A response field that only the in-memory store sets. It cannot hold a long poll, so it returns a future that the next write completes.
+NEXT_WRITE = -1
 
 
 class Backoff:

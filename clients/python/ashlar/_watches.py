@@ -65,7 +65,7 @@ class Watch(Generic[V, T]):
             self.ready.append(self.item(differing))
         self.states, self.must_read = states, False
 
-    advance = watch  # The `around` hook reports the generator's name, so the method is defined as `watch`.
+    advance = watch  # The method is defined as `watch` because the `around` hook reports the name of the generator.
 
 
 class KeyWatch(Watch[V, Entry[V]]):

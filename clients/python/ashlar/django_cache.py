@@ -82,8 +82,8 @@ class Cache(BaseCache):  # type: ignore
 
     def clear(self) -> None:
         """Removes the keys with this cache's KEY_PREFIX, in every version."""
-        # Find the prefix that all keys of this cache share, from a few sample keys. With a custom KEY_FUNCTION, it may not contain
-        # KEY_PREFIX. This cache's keys then cannot be told from those of other caches, so all are cleared.
+        # Derive the prefix that all keys of this cache share from a few sample keys. With a custom KEY_FUNCTION, that prefix may not
+        # contain KEY_PREFIX. This cache's keys then cannot be distinguished from those of other caches, so the whole table is cleared.
         common = os.path.commonprefix([self.make_key(key, version=version) for key, version in (("a", 1), ("b", 2), ("0", 30), ("~", 456))])
         self._cache.clear(common if self.key_prefix in common and (self.key_prefix or common == ":") else "")
 

@@ -53,7 +53,7 @@ class Sessions(SessionInterface):  # type: ignore
     def _cookie(self, app: Any) -> Dict[str, Any]:
         cookie = {"domain": self.get_cookie_domain(app), "path": self.get_cookie_path(app), "secure": self.get_cookie_secure(app),
                   "samesite": self.get_cookie_samesite(app), "httponly": self.get_cookie_httponly(app)}
-        partitioned = getattr(self, "get_cookie_partitioned", None)  # since Flask 3.1
+        partitioned = getattr(self, "get_cookie_partitioned", None)  # Flask has this method since version 3.1.
         return {**cookie, "partitioned": partitioned(app)} if partitioned else cookie
 
     def open_session(self, app: Any, request: Any) -> Session:

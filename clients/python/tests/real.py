@@ -41,7 +41,7 @@ two_write_at_once("pot", ["b", "a"])
 merging = store.table("playground", "text", merge=lambda values: "+".join(sorted(values)))
 assert merging["pot"] == "a+b" and merging.update("pot", lambda value: value + "!").value == "a+b!" and texts["pot"] == "a+b!"
 
-# Conditional writes, and a save that keeps the value's expiry time.
+# Only the first of two conditional writes succeeds, and a save keeps the value's expiry time.
 first, second = texts.get("new"), texts.get("new")
 first.value = second.value = "mine"
 assert texts.save_if_unchanged(first) and not texts.save_if_unchanged(second)

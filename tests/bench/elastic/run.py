@@ -27,7 +27,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(HERE)))
 VALUE_BYTES = 1000
 CONNECTIONS = 4
-PAUSE_S = 0.002  # between two requests on a connection, so that the clients do not saturate two cores
+PAUSE_S = 0.002  # the pause between two requests on a connection, so that the clients do not saturate two cores
 BLOCK = random.Random(1).randbytes(1 << 20)
 Latencies = dict[str, list[tuple[float, float]]]  # maps "get" and "put" to the (end time, duration in seconds) of each request
 

@@ -36,7 +36,8 @@ def node(build: pathlib.Path, threads: int, tls: bool) -> Iterator[Node]:
             for words in ["init"], ["node", "n1"]:
                 subprocess.run([ashlar, "keys", *words, "--dir", f"{folder}/keys"], check=True, capture_output=True)
             settings.update({"security.mode": "required", "security.bundle": f"{folder}/keys/node-n1.pem"})
-            keys = ["env", f"ASHLAR_KEYS={folder}/keys/client-admin"]  # not --keys, which in `ashlar bench` means the number of keys
+            # Pass the certificates in a variable, because in `ashlar bench` the option --keys sets the number of keys.
+            keys = ["env", f"ASHLAR_KEYS={folder}/keys/client-admin"]
         config.write_text("".join(f"{name}: {json.dumps(value)}\n" for name, value in settings.items()))
         with open(f"{folder}/log", "wb") as log, subprocess.Popen([build / "kernel/main/ashlard", "--config", config],
                                                                   stdout=subprocess.PIPE, stderr=log, text=True) as daemon:

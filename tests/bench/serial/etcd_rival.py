@@ -68,7 +68,8 @@ class Connection:
             message = field(1, unchanged) + field(2, field(2, field(1, key) + field(2, self.value)))
         else:
             message = field(1, key)
-        # HPACK without Huffman or index: POST, http, then :path, :authority, content-type and te.
+        # The HTTP/2 headers in HPACK, without Huffman coding or the dynamic table: :method POST, :scheme http, :path, :authority,
+        # content-type and te.
         headers = b"\x83\x86" + b"".join(name + bytes([len(text)]) + text for name, text in (
             (b"\x04", b"/etcdserverpb.KV/Txn" if writes else b"/etcdserverpb.KV/Range"), (b"\x01", b"127.0.0.1"),
             (b"\x0f\x10", b"application/grpc"), (b"\0\2te", b"trailers")))

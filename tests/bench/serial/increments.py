@@ -33,7 +33,7 @@ def frame_of(call: str, request: Any) -> bytes:
 
 def closed_loops(port: int, call: str, frame: bytes, seconds: float) -> tuple[int, float]:
     """Returns the number of answers and the time that they took. Frames are encoded once, so that the client is not the bottleneck."""
-    result_at = 4 + 4 + 4 + len(call) + 4  # behind the length, the version, the method and the sequence number
+    result_at = 4 + 4 + 4 + len(call) + 4  # The result follows the frame length, the version, the method name and the sequence number.
     answers, begun = 0, time.monotonic()
     with selectors.DefaultSelector() as waiting:
         for _ in range(CLIENTS):
@@ -46,7 +46,7 @@ def closed_loops(port: int, call: str, frame: bytes, seconds: float) -> tuple[in
                 answer += connection.recv(4096) or sys.exit("the node closed a connection")
                 if len(answer) < 4 + int.from_bytes(answer[:4], "big"):
                     continue
-                if answer[result_at:result_at + 3] != b"\x0c\x00\x00":  # a struct in field 0 is a success
+                if answer[result_at:result_at + 3] != b"\x0c\x00\x00":  # A successful response has a struct in field 0.
                     sys.exit("a request failed: %r" % bytes(answer))
                 answers += 1
                 answer.clear()

@@ -116,7 +116,7 @@ def measure(rounds: int, seconds: int) -> tuple[list[dict[str, Figures]], dict[s
         tables = {"plain": seats.Seats(cluster, "default"), "serial": seats.create(cluster, "serial")}
         command = Cli(endpoints=",".join(daemon.endpoint for daemon in cluster.daemons), admin=cluster.daemons[0].admin_endpoint)
         for table in tables.values():
-            bench(command, 1, table.table, "read")  # loads the keys and warms up their leaders
+            bench(command, 1, table.table, "read")  # This run loads the keys and warms up their leaders.
 
         def ours(*words: str, **more: int) -> Callable[[], Figures]:
             return functools.partial(bench, command, seconds, *words, **more)

@@ -173,7 +173,7 @@ def main() -> None:
         for part in given.parts:
             rows += [(part, row) for row in PARTS[part](benchmarks)]
     finally:
-        if not given.json:  # also after a failure, because the parts before it may have taken many minutes
+        if not given.json:  # Print the results even after a failure, because the earlier parts may have taken many minutes.
             show([row for _, row in rows])
     if given.json:
         print(json.dumps({"schema": 1, "system_call_us": system_call_us(benchmarks), "load_before": load,

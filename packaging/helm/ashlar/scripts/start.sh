@@ -128,7 +128,7 @@ supervise() {
         elif has_left "$status"; then
             handle_removal
         elif is_forming "$status"; then
-            # The startup probe may pass already, because the readiness probe fails until the node is a member.
+            # Let the startup probe pass now. The pod still gets no traffic, because the readiness probe fails until the node is a member.
             admit
             await_ring
         elif [ -e "$SCRATCH/admitted" ]; then

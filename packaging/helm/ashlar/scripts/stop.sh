@@ -9,8 +9,8 @@ stop() {
     exit 0
 }
 
-# Sleeps until this pod's own moment in a ten-second cycle, so that pods that terminate together do not all find it safe to stop at once.
-# The moments are multiples of the golden ratio, which keeps them apart for any number of pods.
+# Sleeps until this pod's slot in a ten-second cycle. Pods that terminate together then run the safe-to-stop check at different times, and
+# so do not all stop at once. The slots are multiples of the golden ratio, which spreads them out for any number of pods.
 await_turn() {
     ms=$((10000 - ($(date +%s%3N) - ${POD##*-} * 6180) % 10000))
     [ $(($(now) + ms / 1000)) -lt $deadline ] || ms=1000
@@ -39,9 +39,9 @@ ask_peer() {
 
 is_cut_off() { [ "$(nodes_where "$status" 'member && !down')" = "$POD" ]; }
 
-# Succeeds if every pod is terminating and those that have stopped are not replaced, as when the namespace is deleted or the StatefulSet is
-# scaled to zero. It fails if a node was already down when this hook began, because this could then be a rollout that has reached the last
-# running pod.
+# Succeeds if every pod is terminating and stopped pods are not being replaced, as when the namespace is deleted or the StatefulSet is
+# scaled to zero. It fails if a node was already down when this hook began, because a rollout that reaches the last running pod looks the
+# same.
 is_dismantled() {
     gone=$(nodes_where "$status" 'member && down')
     [ "$gone" ] && [ -z "$down_at_first" ] && has_no_address "$CLIENT_SERVICE" || return 1

@@ -39,7 +39,7 @@ let turn = 0; // numbers the refreshes, so that responses to an earlier one are 
 /** @type {any} */
 let view = {};
 /** @type {any} */
-let last = {}; // the layout and the API routes of the last complete rendering, which stays on screen while new data loads
+let last = {}; // the layout and the API routes of the page on screen, which stays there while new data loads
 
 /** @type {(part: string) => string} */
 function decoded(part) {

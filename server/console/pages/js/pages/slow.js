@@ -1,4 +1,4 @@
-// Slow requests: which were slow on any node, and what they waited for. The page shows the report of `ashlar slow`.
+// The page that lists the slow requests of all nodes and what they waited for. It shows the same report as `ashlar slow`.
 import {query, rows} from '../api.js';
 import {h} from '../dom.js';
 import {cell, heads, numberCell, table} from '../table.js';
