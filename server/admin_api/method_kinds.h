@@ -89,8 +89,8 @@ private:
 template <class Request, class Response, class Answer>
 class AskedOfNode final : public AdminMethod {
 public:
-    /// `usual` is the timeout of a request without timeout_ms. The default is enough for the members to agree on a
-    /// metadata change. A long job only has to start within this time.
+    /// `usual` is the timeout for requests that do not set timeout_ms. Its default is long enough for the members to
+    /// agree on a metadata change. For a call that starts a background job, the timeout covers only the start.
     constexpr AskedOfNode(View called, void (Api::*)(Response&, const Request&),
                           Result<port::AdminCall> (*call)(const Request&), void (*fill)(const Answer&, Response&),
                           Duration usual = seconds(10))

@@ -63,7 +63,8 @@ thrift::NodeStanding described(const NodeStatus& from) {
     out.hints_owed_bytes = static_cast<std::int64_t>(from.owed_bytes);
     out.partitions_missed = static_cast<std::int64_t>(from.partitions_missed);
     out.member = from.member;
-    // The gossiped time since the node's partitions were verified in sync is stale, so add the age of that gossip.
+    // Gossip says how long ago the node's partitions were last verified in sync. That figure was correct when the
+    // gossip arrived, so add the time that has passed since.
     out.convergence_age_ms = from.entry.convergence_age.us / 1000 + std::max<std::int64_t>(from.heard_ms_ago, 0);
     out.refilling_milli = static_cast<std::int32_t>(from.entry.refilling_milli);
     out.clock_ahead_ms = from.clock_lead.us / 1000;

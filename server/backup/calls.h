@@ -1,5 +1,5 @@
-// The admin calls through which a backup reads checkpoints, and their answers. The views in an answer are valid only
-// during the call that passes it.
+// The admin calls through which a backup reads checkpoints, and their answers. The View members of an answer are valid
+// only until the callback that receives the answer returns.
 #pragma once
 
 #include <cstdint>

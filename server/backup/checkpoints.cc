@@ -218,7 +218,7 @@ void Checkpoints::remove(const port::Turn& turn, std::uint64_t number) {
 
 void Checkpoints::pump(const port::Turn& turn) {
     if (disk_ == nullptr || *stopping_) return;
-    // An engine that does not report its free space shows 0.
+    // A free space of 0 means that the engine does not report it, not that the disk is full.
     full_ = self_.disk == wire::DiskRoom::none || (self_.disk_free_bytes != 0 && self_.disk_free_bytes < room_bytes_);
     if (!std::exchange(cleaned_, true)) {
         auto found = std::make_shared<WallTime>();

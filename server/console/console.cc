@@ -162,8 +162,8 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
             return ask_members(std::move(*asked), user, wanted, answer);
         }
         const Result<RingReport> change = route == "rights" ? Result<RingReport>(RingReport{}) : ring_status(user);
-        // Without the ring status, the route `change` must fail, because an empty report would wrongly say that no
-        // change is waiting. The other routes carry on with an empty report.
+        // If the ring status is unavailable, the route `change` must fail, because an empty report would wrongly say
+        // that no ring change is pending. The other routes can be answered with an empty report.
         if (!change && route == "change" && change.error().code == Code::unavailable)
             return answer(error_response(503, change.error().detail));
         auto body = made(route, parse_query(request.query), request.host, user, change ? *change : RingReport{});

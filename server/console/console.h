@@ -43,7 +43,8 @@ private:
     struct Ticket {
         port::User user;
         Instant until;
-        /// PortSecurity::authorities_removed() when the ticket was created. If that changes, the ticket is invalid.
+        /// How many times a trusted CA had been removed when the ticket was created. Any later removal of a CA
+        /// invalidates the ticket.
         std::uint32_t authorities_removed = 0;
     };
     /// Returns the user of the request's ticket, with the request's current address, or nothing if there is no valid

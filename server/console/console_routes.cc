@@ -229,8 +229,8 @@ json::array warnings_json(const StatusFacts& status) {
     return out;
 }
 
-/// Whether the browser can reach the console of another node. A console on a loopback address is reachable only if both
-/// nodes run on the browser's machine, which is assumed if the browser used this node's real port rather than a tunnel.
+/// Whether the browser can reach another node's console. A loopback address works only on the browser's own machine, so
+/// both nodes must share a machine, and the browser must have used this node's own loopback port, not a tunnel.
 bool is_console_reachable(const wire::RosterEntry& other, const wire::RosterEntry& self, View asked_at) {
     const auto there = host::parse_address(other.http_at);
     if (!there || !there->loopback) return true;

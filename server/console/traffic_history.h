@@ -19,7 +19,7 @@ namespace ashlar::server {
 struct TrafficPoint {
     std::uint32_t reads = 0;
     std::uint32_t writes = 0;
-    std::uint32_t failed = 0;  ///< Only failures that are the store's fault, not the request's.
+    std::uint32_t failed = 0;  ///< Excludes failures that the request itself caused, such as invalid requests.
     std::int64_t read_p99_us = 0;
     std::int64_t write_p99_us = 0;
 };

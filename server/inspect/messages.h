@@ -9,7 +9,8 @@
 
 namespace ashlar::server {
 
-/// Asks a node for its entry of a key, and for its hints of that key for `owners`. The ring epochs need not match.
+/// Asks a node for its stored entry of a key, and whether it holds hints of that key for the replicas in `owners`. The
+/// node answers even if its ring epoch differs from the sender's.
 struct ExplainRequest {
     wire::Ref ref;
     EntryKey key;

@@ -24,8 +24,9 @@ private:
     const tables::Health& health_;
 };
 
-/// Returns the first token of each partition that has to be checked: every partition with an unhealthy replica, and one
-/// sample partition for each stage of a rebalancing, which stands for the healthy partitions in that stage.
+/// Returns the first token of each partition that has to be checked. These are all partitions with an unhealthy replica
+/// and, during a rebalancing, one partition for each stage of the move. The healthy partitions in one stage all give
+/// the same result, so one sample is enough.
 std::vector<Token> tokens_to_check(const ring::Placement& placement, const ring::Topology& topology,
                                    const tables::Health& health) {
     const Ring& ring = placement.ring();

@@ -1,6 +1,7 @@
 // Determines which consistency levels are unavailable because too few nodes are up.
 //
-// It makes a coordinator's quorum check for each partition that has an unhealthy replica. Event loop only.
+// It makes a coordinator's quorum check for each partition that has an unhealthy replica. Use it only on the event
+// loop.
 #pragma once
 
 #include <string>

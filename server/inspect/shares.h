@@ -1,4 +1,4 @@
-// Computes how much of a table each member holds. Event loop only.
+// Computes how much of a table each member holds. Use it only on the event loop.
 #pragma once
 
 #include <cstdint>

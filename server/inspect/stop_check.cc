@@ -88,7 +88,7 @@ void StopCheck::note_condition(NodeId from, const ConditionResponse& condition) 
 void StopCheck::respond(const port::Turn& turn, const Inquiry& inquiry, bool disk_hangs) {
     ConditionResponse condition = own_condition(inquiry.ref);
     condition.disk_hangs = disk_hangs;
-    // Earlier releases ignore `disk_hangs`, so also set a flag that keeps them from relying on this node.
+    // Earlier releases ignore `disk_hangs`. Set `rejects_writes` too, so that they do not rely on this node either.
     condition.rejects_writes = condition.rejects_writes || disk_hangs;
     if (inquiry.from == metadata_.catalogue.self()) return note_condition(inquiry.from, condition);
     (void)peers_.send(turn, inquiry.from, condition);

@@ -83,7 +83,7 @@ struct Shortfall {
     std::vector<std::string> troubles;  ///< Why the replicas that would keep running cannot be relied on.
 };
 
-/// The first shortfall that would persist, and the first that would end once the other replicas recover.
+/// The first permanent shortfall that was found, and the first that will end once unhealthy replicas recover.
 struct Shortfalls {
     std::optional<Shortfall> lasting;  ///< Too few would remain even if all other replicas were healthy.
     std::optional<Shortfall> passing;
@@ -113,7 +113,7 @@ private:
         const auto needs_of = [&](const Consistency& at) {
             return writes ? placement_.write_needs(at, token) : placement_.needs(at, token);
         };
-        // A local level must hold for the clients of every data centre, not only for those of this node's.
+        // The stop must be safe for clients in every data centre, so check a local consistency level as each_quorum.
         const bool is_local = is_local_level(level);
         auto needs = needs_of(is_local ? Consistency{Level::each_quorum, 0} : level);
         if (!needs && is_local) needs = needs_of(level);
@@ -127,7 +127,8 @@ private:
         }
     }
 
-    /// `side` selects the old or the new replicas of a moving partition for a write, and is 0 for a read.
+    /// Counts the reliable replicas of a token that would keep running, and records a shortfall if they do not meet
+    /// `need`. For a write to a moving partition, `side` selects its old or its new replicas. For a read, `side` is 0.
     void count(Token token, const Need& need, ring::Sides side) {
         std::uint32_t reliable = 0;
         bool has_target = false;
@@ -232,7 +233,8 @@ void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, 
         add_passing_reason(name + " has a corrupt block that it cannot repair: its status says what to do", report);
 }
 
-/// An in-memory node loses its data when it stops. Reports the unhealthy replicas that would block its rebuild.
+/// A node with an in-memory engine loses its data when it stops, and must be rebuilt from the other replicas. If such a
+/// node is to be stopped, this reports each of those replicas that is unhealthy.
 void add_rebuild_reasons(const std::vector<SurveyedMember>& members, const MemberIndex& index,
                          tables::Catalogue& catalogue, const std::vector<std::string>& ignored, StopReport& report) {
     const auto loses_data = [](const SurveyedMember& one) { return one.is_target && one.condition.is_volatile; };

@@ -53,7 +53,7 @@ Result<void> ReadyFile::write(const std::string& line) {
 
 void ReadyFile::remove() {
     if (!file_.is_open()) return;
-    // Another node may have written its own ready file there.
+    // Delete the file only if it is still ours, because another node may have written its ready file to the same path.
     if (host::FileDescriptor there = open_plain(path_); there.is_open() && is_same(there.get(), file_.get()))
         (void)::unlink(path_.c_str());
     file_ = host::FileDescriptor();

@@ -99,7 +99,8 @@ void RecordWrites::pump(const port::Turn& turn) {
         held.request.item.key = held.key;
         held.request.item.value = held.value;
         held.request.item.context = held.context;
-        held.request.user = nullptr;  // The permissions were checked, and the connection may be gone.
+        // The user's permissions were already checked, and the pointer may dangle if the connection has closed.
+        held.request.user = nullptr;
         calls_.request(turn, held.request);
     }
     is_resuming_ = false;

@@ -1,9 +1,10 @@
-// Changes a table's mirror status when a mirror's progress record for the table is stored or removed. The write of the
-// record is held back until the cluster metadata has been changed.
+// Changes a table's mirror status when a client stores or removes a mirror's progress record for that table. The write
+// of the record is held back until the cluster metadata has been changed.
 //
-// Storing a record makes its table a mirror target, so a mirror needs neither the admin port nor an admin permission.
-// Removing a record promotes the table, which opens it to ordinary writes, because that is how version 0.11.0 fails
-// over. Both require the write permission on the table. Use the class only on the event loop.
+// Storing a record marks the table as a mirror target, so that a mirror needs neither the admin port nor an admin
+// permission. Removing a record promotes the table, which opens it to ordinary writes. This keeps the failover
+// procedure of version 0.11.0 working, which consists of removing the record. Both changes require the write permission
+// on the table. Use the class only on the event loop.
 #pragma once
 
 #include <map>
@@ -23,7 +24,8 @@ public:
     void close(const port::Turn& turn) override;
 
 private:
-    /// A deferred write. The views in `request` dangle, so the other members hold copies of their bytes.
+    /// A deferred write. The views in `request` no longer point to valid memory, so the other members hold copies of
+    /// the bytes.
     struct Held {
         port::Request request;
         Bytes key, value, context;

@@ -56,7 +56,8 @@ std::optional<ShareProgress> parse_progress(View record) {
 }
 
 TableLag lag_of_shares(std::span<const ShareProgress> shares, WallTime wall, Instant steady) {
-    // `whole` stands for 100% of the keys. It is large enough to keep the bounds of up to 2^16 shares distinct.
+    // Positions in the key space run from 0 to `whole`. The scale is fine enough that the bounds of up to 2^16 shares
+    // stay distinct.
     constexpr std::int64_t whole = std::int64_t{1} << 40;
     std::map<std::int64_t, std::vector<std::size_t>> borders{{0, {}}};
     for (std::size_t i = 0; i < shares.size(); ++i)

@@ -32,8 +32,9 @@ struct ShareProgress {
 /// Parses a mirror's progress record. Returns nothing if the text is not a valid record.
 std::optional<ShareProgress> parse_progress(View record);
 
-/// Returns the lag of the share that is furthest behind. Where records overlap, the newest one counts. Time on the
-/// steady clock also counts, so the lag of a dead mirror grows even if the wall clocks disagree.
+/// Returns the lag of the share that is furthest behind. Where the keys of two records overlap, the newer record
+/// counts. A share's lag is at least its stored lag plus the time since this node first saw the record. The lag of a
+/// dead mirror therefore keeps growing even if the wall clocks disagree.
 TableLag lag_of_shares(std::span<const ShareProgress> shares, WallTime wall, Instant steady);
 
 }  // namespace ashlar::server

@@ -70,8 +70,9 @@ HttpResponse NodePages::page(View path) {
     return fixed_page(path);
 }
 
-/// Serves /caught-up, which succeeds once the node is ready and has received its hints. Hints that pile up later do not
-/// fail it again, because after a network partition that would take all cut-off nodes out of service at once.
+/// Serves /caught-up, which succeeds once the node is ready and has received the writes that it missed. From then on,
+/// only readiness counts, even if new hints for the node pile up. Otherwise all nodes that were cut off by a network
+/// partition would be taken out of service at the same time.
 HttpResponse NodePages::caught_up() {
     HttpResponse out = page("/ready");
     if (out.status != 200 || has_caught_up_) return out;
@@ -101,7 +102,7 @@ HttpResponse NodePages::metrics() {
 HttpResponse NodePages::ready() const {
     const StatusFacts status = info_.status(false);
     Readiness found = readiness_of(status, stopping_());
-    // Hide reasons that may name tables, because this page needs no certificate.
+    // Anyone can read this page without a certificate, so if tables are restricted, hide reasons that may name them.
     if (!found.ready && info_.state().agreed.settings.named_only &&
         (!status.refused_tables.empty() || !status.problem.empty()))
         found.reason = "run `ashlar status` to see why";

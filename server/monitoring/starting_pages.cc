@@ -33,7 +33,8 @@ StartingPages::StartingPages(Meter& meter, Log& log, const host::PortSecurity& a
           reactor_, meter, [this](View path) { return page(path); }, limits(), &security_) {
     security_.use(as.mode(), as.keys());
     reactor_.on_wake([this] { woken(); });
-    // The server's timer ends a turn several times a second, so this check runs even without traffic.
+    // Stop once the port has been handed over and the last connection has closed. The check runs even without traffic,
+    // because the server's timer wakes the event loop several times a second.
     reactor_.at_turn_end([this] {
         if (is_handed_over_ && server_.is_idle()) reactor_.stop();
     });

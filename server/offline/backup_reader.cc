@@ -126,7 +126,8 @@ Result<host::PluginInstance<Contract>> BackupReader::make(PluginKind kind, const
 }
 
 Result<void> BackupReader::load_resolvers() {
-    // Load all installed resolvers, because the files hold the entries of all tables and the engines merge them.
+    // Load all installed resolvers, not only those of the requested tables. The files hold entries of every table, and
+    // an engine needs a table's resolver to merge that table's entries.
     std::map<std::string, ConflictResolver*> loaded;
     for (const std::string& name : setup_.registry.names(PluginKind::conflict_resolver)) {
         auto resolver = make<ConflictResolver>(PluginKind::conflict_resolver, name, nullptr);
@@ -278,7 +279,8 @@ Result<void> BackupReader::run(FrameWriter& out) {
         if (!*more) break;
         auto resolver = plan_.resolvers.find(merged.key().table);
         if (resolver == plan_.resolvers.end() || (plan_.key && merged.key().key != View(*plan_.key))) continue;
-        // Skip keys up to the resume point. Cursors start at the beginning when they count entries or read entry files.
+        // Skip the keys up to the position from which the restore resumes. The cursors do not always start there: they
+        // start at the beginning if entries are being counted or if the backup is in the "entries" format.
         if (const ScanRange& range = plan_.range;
             range.resume && merged.key() <= EntryKey{range.after_token, range.after_table, range.after_key})
             continue;

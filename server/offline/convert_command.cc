@@ -32,9 +32,9 @@ constexpr Duration progress_interval = seconds(2);
 /// The progress report reads the clock only once per this many entries.
 constexpr std::uint64_t entries_per_clock_reading = 256;
 
-/// A Joiner that stops compaction from re-encoding entries, which would fail the conversion's byte-for-byte comparison.
-/// The conversion runs the engines' maintenance with the time 0, and for that time settle() returns the entry unchanged
-/// instead of calling the resolver.
+/// A Joiner that keeps compaction from re-encoding entries, because the conversion verifies its copy byte for byte. The
+/// conversion passes the time 0 to the engines' maintenance. When settle() sees that time, it returns the entry
+/// unchanged instead of calling the resolver.
 class VerbatimJoiner final : public Joiner {
 public:
     VerbatimJoiner(const std::map<std::string, ConflictResolver*>& resolvers, node::DroppedTables dropped)
@@ -78,7 +78,8 @@ private:
     Instant next_report_;
 };
 
-/// Reads the configuration once per engine, because only the selected engine's disk reserve is reported.
+/// Reads the configuration once for each installed engine, with that engine selected. A single read is not enough,
+/// because it yields the disk reserve of the selected engine only.
 void InstalledEngines::read_settings() {
     for (const std::string& engine : setup_.registry.names(PluginKind::storage_engine)) {
         host::Flags flags = flags_;
@@ -177,8 +178,9 @@ Result<void> become_owner(const std::string& data) {
                                                 ": run the command as root or as that user"));
 }
 
-/// Copies the data's modification time to the lock file if that time is in the future. A node uses its newest file time
-/// to detect a clock that was set back, and the conversion is about to delete the old files.
+/// A node detects that the clock was set back by finding a data file whose modification time is in the future. The
+/// conversion is about to delete the old files, so if their time `written` is in the future, this copies it to the lock
+/// file.
 void keep_modification_time(const std::string& data, WallTime written) {
     if (written <= host::wall_now()) return;
     const timespec times[] = {{0, UTIME_OMIT}, {written.us / 1'000'000, written.us % 1'000'000 * 1000}};

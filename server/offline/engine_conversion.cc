@@ -154,7 +154,8 @@ Result<void> Converter::commit() {
     if (auto removed = repair::TreeFile(data_).remove(); !removed) return removed;
     // The watermarks, which record how far the engine had synced, also refer to the old engine's sequence numbers.
     if (auto detached = node::WatermarkFiles(data_, files_).detach_engine(); !detached) return detached;
-    // A non-persistent engine lost its data at shutdown. Record that now, because the next start would not notice it.
+    // If the old engine kept its data only in memory, that data is gone. Record the loss in the node metadata now,
+    // because at the next start the node would trust the new engine's empty files.
     if (has_lost_data_ && state.agreed.members().size() > 1)
         if (auto forgotten = ledger::forget_held(state, {TokenRange{}}); !forgotten) return forgotten;
     return store(StoredEngine::Step::removing, std::move(state));

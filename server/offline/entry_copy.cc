@@ -126,7 +126,9 @@ Result<CopiedEntries> copy_entries(StorageEngine& source, StorageEngine& target,
             const auto hint = tables::decode_hint(entry);
             if (!hint) return source_failed(hint.error());
             if (!hint->open()) continue;
-            // Renumber the hint for the new engine. With the old sequence numbers, later hints would look delivered.
+            // A hint is undelivered while its `pending` sequence number exceeds its `delivered` one. Reset them to 1
+            // and 0: the new engine numbers its writes afresh, so the old numbers would make later hints look
+            // delivered.
             renumbered = tables::encode_hint({1, 0, hint->bytes});
             entry = renumbered;
             ++copied.hints;

@@ -39,8 +39,8 @@ struct ReadingPlan {
     ScanRange range;
     std::optional<Bytes> key;
     bool counts = false;
-    /// If set, each entry count in the output is followed by a flag, which says whether the count must equal the one
-    /// that the node recorded for the backup. `ashlar backup` before 0.10.0 does not expect the flag.
+    /// If set, each entry count in the output is followed by a flag. The flag says whether the count must exactly equal
+    /// the count in the backup's manifest. Versions of `ashlar backup` before 0.10.0 do not expect the flag.
     bool tells_exactness = false;
 };
 

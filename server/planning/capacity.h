@@ -35,9 +35,10 @@ struct CapacityAdvice {
         slow,       ///< A node responds slowly although it is not busy.
     };
     State state = State::steady;
-    std::string datacentre;    ///< Empty for the whole cluster.
-    std::uint32_t have = 0;    ///< The number of nodes that own partitions.
-    std::uint32_t wanted = 0;  ///< The advised number of nodes. It differs from `have` only once a need has lasted.
+    std::string datacentre;  ///< Empty for the whole cluster.
+    std::uint32_t have = 0;  ///< The number of nodes that own partitions.
+    /// The advised number of nodes. It equals `have` until a shortage or a surplus has lasted long enough.
+    std::uint32_t wanted = 0;
     std::uint32_t busy_milli = 0;
     std::string sentence;              ///< The advice as text for the operator.
     std::vector<std::string> waiting;  ///< The names of the nodes that are waiting to join.

@@ -19,7 +19,8 @@ constexpr Duration average_most = seconds(60);
 /// Nodes are removed only if the remaining ones would stay below this fraction of the targets, in thousandths, so that
 /// the next rise in load does not bring the removed nodes back.
 constexpr std::uint32_t spare_milli = 800;
-/// An added node counts as useless only if the load per request is now over this percentage of its earlier value.
+/// Adding a node is judged not to have helped only if the load per request has since risen above this percentage of its
+/// earlier value.
 constexpr std::uint32_t dearer_percent = 115;
 constexpr std::uint32_t full_milli = 850, calm_milli = 500, waits_long_milli = 500;
 
@@ -145,7 +146,8 @@ private:
         return now_.at - since;
     }
 
-    /// Withholds advice if the ring has changed since the last sample, because the history no longer applies.
+    /// Returns true, and sets the advice to "no advice yet", if the ring has changed since the last sample. The history
+    /// describes the old ring and no longer applies.
     bool has_changed() {
         const std::uint32_t have = count_units(group_);
         // The history is also stale if a rebalancing has ended since the last sample.
@@ -194,8 +196,8 @@ private:
             return false;
         const std::uint64_t then = before->sample.load_milli * std::max<std::uint64_t>(now_.requests, 1);
         const std::uint64_t now = now_.load_milli * std::max<std::uint64_t>(before->sample.requests, 1);
-        // Require the load per request to have grown by at least half the percentage by which the cluster grew, and by
-        // more than its normal variation.
+        // The load per request must have grown by at least half as much as the cluster did: by 25% if the cluster grew
+        // by 50%, for example. It must also have grown by more than its normal variation (dearer_percent).
         return now * 2 * before->have > then * (before->have + have_) && now * 100 > then * dearer_percent;
     }
 
@@ -216,6 +218,7 @@ private:
         if (lacking < short_for_)
             return conclude(State::rising, kit::text(needs, time_text(lacking), " (scaling up is advised after ",
                                                      time_text(short_for_), ")"));
+        // Advise the smallest number of nodes that any recent sample needed, but at most twice the current number.
         // Ignore the first third of the waiting period, when the load may still have been rising.
         std::uint32_t least = 2 * have_;
         for (const CapacitySample& load : seen_)
@@ -337,7 +340,8 @@ std::uint32_t capacity_needed(const CapacitySample& load, std::uint32_t have, st
     const auto target = [part_milli](std::uint64_t rule) {
         return std::max<std::uint64_t>(rule * part_milli / 1000, 1);
     };
-    // A cluster that already has fewer nodes than replicas is not asked to grow for that reason.
+    // Never advise shrinking below the number of replicas. If the cluster is already smaller than that, do not advise
+    // growing for that reason alone.
     std::uint32_t need =
         std::max({std::min(replicas, have), rules.least, rounded_up(load.load_milli, target(rules.load_milli)), 1u});
     if (rules.requests != 0) need = std::max(need, rounded_up(load.requests, target(rules.requests)));

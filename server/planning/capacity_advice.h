@@ -21,7 +21,8 @@ struct CapacityNode {
     std::string machine{};         ///< Empty if the node has a machine to itself.
     std::uint32_t capacity = 1;    ///< The node's weight in the target ring, or 0 if it is leaving.
     std::uint32_t busy_milli = 0;  ///< The utilisation in thousandths, or 0 if the node does not report it.
-    std::uint32_t load_milli = 0;  ///< The use of request slots or of the latency budget, in thousandths.
+    /// How much of its request slots or of its latency budget the node uses, whichever is higher, in thousandths.
+    std::uint32_t load_milli = 0;
     std::uint64_t data_bytes = 0;
     std::string hot_key;        ///< A description such as "'cart:7' of table orders", or empty.
     bool is_group_hot = false;  ///< Whether `hot_key` names a key group.

@@ -1,5 +1,5 @@
 // The load history of a group of nodes: a sample every few seconds for the last hour, and one per minute for two days.
-// The class is pure.
+// The class performs no I/O.
 //
 // The history restarts at every ring change, because earlier measurements say little about the new ring.
 #pragma once

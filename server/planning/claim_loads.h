@@ -35,10 +35,12 @@ struct KeyOwners {
     }
 };
 
-/// Computes the load of each claim (virtual node). A partition's requests are divided evenly among its current
-/// replicas, whichever nodes served them, so that the result is right as soon as a rebalancing finishes. Each replica's
-/// part is charged to the claim that makes the node a replica: its first claim clockwise from the partition. A replica
-/// without measurements is assumed to serve the average of the other replicas.
+/// Computes the load of each claim (virtual node).
+///
+/// A partition's requests are divided evenly among its current replicas, regardless of which nodes served them. The
+/// result is therefore correct as soon as a rebalancing finishes. Each replica's part is charged to the claim that
+/// makes that node a replica, which is the node's first claim clockwise from the partition. A replica without
+/// measurements is assumed to serve the average of the other replicas.
 ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<balance::MeasuredNode>& measured);
 
 /// Returns each member's share of the total load, in parts per million, under the placement `owners`. `measured` is the

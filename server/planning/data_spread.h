@@ -1,4 +1,4 @@
-// Estimates which fraction of all data lies in a token range. The class is pure.
+// Estimates which fraction of all data lies in a token range. The class performs no I/O.
 //
 // Hashed keys are spread evenly, so the width of a range gives its fraction. With an order-preserving partitioner, a
 // few partitions may hold nearly everything, and the sizes that the members report are used instead.

@@ -52,8 +52,8 @@ Result<balance::WantedRing> plan_doubling(const ledger::Agreed& state, std::uint
     const std::size_t parts = partitions / state.ring.claims.size();
     for (std::size_t i = 0; i < partitions; ++i)
         out.ring.claims.push_back({kit::first_token(i, partitions), state.ring.claims[i / parts].owner});
-    // Reject a partitioner that takes the number of partitions from its own settings. It would undo the change in the
-    // next plan and move all data.
+    // Check that the partitioner keeps the new partitions in its next plan. One that takes the number of partitions
+    // from its own settings would undo the doubling and move all data.
     const auto next = partitioner.plan({out.ring.members, &out.ring, {}, balance::neighbours_of(state.tables)});
     if (!next || !std::ranges::equal(next->claims, out.ring.claims, {}, &Claim::first, &Claim::first))
         return unsupported;

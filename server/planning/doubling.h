@@ -1,8 +1,8 @@
-// Doubles the number of partitions of a ring, once or several times.
+// Doubles the number of partitions of a ring, once or several times. The functions are pure.
 //
-// Every partition is split into equal parts that stay with its node. A replicator that walks the ring and counts each
-// node once then gives all parts the replicas that the whole had, so no data moves. With any other replicator, the data
-// moves safely as in an ordinary rebalancing. The functions are pure.
+// Every partition is split into equal parts that stay with the same node. The usual replicators choose replicas by
+// walking the ring and skipping nodes that they have already chosen. All parts then get the same replicas as the
+// original partition, so no data moves. With any other replicator, the data moves safely as in an ordinary rebalancing.
 #pragma once
 
 #include <optional>

@@ -53,14 +53,14 @@ Disks sum_of(const std::vector<DiskUse>& disks) {
 /// Weights are fixed-point numbers in which this value represents 1.
 constexpr std::uint64_t weight_one = 64;
 
-/// The weight of a member if partition sizes are known: it is proportional to the disk's size. A disk of unknown size
-/// counts as the largest.
+/// Returns a member's weight for a plan that evens out disk usage, for use when partition sizes are known. The weight
+/// is proportional to the size of the disk, and a disk of unknown size counts as the largest.
 std::uint64_t weight_by_size(const DiskUse& disk, const Disks& all) {
     return disk.size == 0 ? weight_one : std::max<std::uint64_t>(disk.size / (all.largest / weight_one + 1), 1);
 }
 
-/// The factor for a member's weight if partition sizes are unknown. It scales the member's current share so that all
-/// disks become equally full.
+/// Returns the factor by which a member's current share of the ring must change for all disks to become equally full.
+/// It is used instead of weight_by_size() when partition sizes are unknown.
 std::uint64_t factor_by_fill(const DiskUse& disk, const Disks& all) {
     constexpr std::uint64_t most = 4;
     if (disk.size == 0) return weight_one;

@@ -10,8 +10,9 @@
 
 namespace ashlar::server {
 
-/// Returns the risks that a plan may take. If the majority of the members is lost, no safer plan exists, so the risks
-/// of losing data, racks or machines are added to `allowed` and only reported.
+/// Returns `allowed`, the names of the risks that the operator accepts. If a majority of the members is lost, no safer
+/// plan exists, so the risks of losing data or of spreading replicas over too few nodes, machines, racks or data
+/// centres are added. The plan then only warns about them.
 std::vector<std::string> accepted_risks(const ledger::Agreed& state, const std::vector<NodeId>& dead,
                                         std::vector<std::string> allowed);
 

@@ -8,8 +8,8 @@
 
 namespace ashlar::server {
 
-/// Fails with invalid_request if a key's replicas would be on fewer machines than now, with two of them on one machine.
-/// The operator can accept this risk by listing "few-machines" in `allowed`.
+/// Fails with invalid_request if the plan would put two replicas of a key on one machine, and would spread the replicas
+/// over fewer machines than now. The operator can accept this risk by listing "few-machines" in `allowed`.
 Result<void> check_machine_spread(const balance::PlacedTables& now, const balance::PlacedTables& then,
                                   const std::vector<std::string>& allowed);
 

@@ -40,7 +40,8 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
         const bool is_member = agreed().member(entry.node) != nullptr;
         if ((entry.name != name && kit::hex16(entry.node.value) != name) || is_member == is_new) continue;
         if (is_new && seen.state == PeerState::down) continue;
-        // A node that restarted with an empty disk has a new ID, but gossip still lists the old ID under the same name.
+        // If a node restarted with an empty disk, gossip lists both its old and its new ID under the same name. Prefer
+        // the entry that has never been in a ring (epoch 0), which is the new one.
         if (is_new && found != nullptr && (entry.epoch.value == 0) != (found->epoch.value == 0)) {
             if (entry.epoch.value == 0) found = &entry;
             continue;
@@ -50,7 +51,8 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
                                                   ": use the node's 16-digit ID instead (see `ashlar status --json`)"));
         found = &entry;
     }
-    // A node's first gossip uses its oldest protocol version, which has no fields for its disk formats or machine.
+    // A node that has just started gossips in its oldest protocol version, which has no fields for its disk formats or
+    // its machine. Empty `formats` therefore mean that its machine is not known yet.
     if (found != nullptr && is_new && !agreed().machines.empty() && found->protocol_max >= 11 && found->formats.empty())
         return fail(Code::unavailable, name + " has just started and has not reported its machine yet: try again");
     if (found != nullptr) return found;

@@ -1,5 +1,5 @@
-// Resolves the node and table names in an operator's request, and turns the request into a balance::RingEdit. Event
-// loop only.
+// Resolves the node and table names in an operator's request, and turns the request into a balance::RingEdit. Use it
+// only on the event loop.
 #pragma once
 
 #include <string>
@@ -15,8 +15,8 @@ class NamedEdits : public balance::NodeNames {
 public:
     using NodeNames::NodeNames;
 
-    /// Returns the new nodes that can be added, with "n4" sorted before "n10". This excludes, for example, a node that
-    /// is waiting to replace the member of the same name.
+    /// Returns the new nodes that can be added, with "n4" sorted before "n10". A node that has the same name as a
+    /// member is left out, for example, because it is waiting to replace that member.
     std::vector<const wire::RosterEntry*> waiting() const;
     /// Fails with an explanation if a named node cannot join, leave or be replaced.
     Result<balance::RingEdit> edit_of(const RingRequest& asked) const;

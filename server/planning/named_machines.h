@@ -1,4 +1,4 @@
-// Expands the machine names in an operator's request. Event loop only.
+// Expands the machine names in an operator's request. Use it only on the event loop.
 #pragma once
 
 #include <cstdint>

@@ -14,8 +14,8 @@ bool is_in(const std::vector<NodeId>& sorted, NodeId node) {
     return std::ranges::binary_search(sorted, node);
 }
 
-/// Returns the share of the data that is lost, in parts per million. If all lost partitions look empty, their share of
-/// the ring is returned instead, because only the surviving nodes report sizes and the lost nodes may have had keys.
+/// Returns the share of the data that is lost, in parts per million. Only surviving nodes report partition sizes, so
+/// the lost partitions may all seem empty although they held keys. In that case their share of the ring is returned.
 std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, const std::vector<NodeId>& dead,
                          const std::vector<NodeId>& without, AtStake what) {
     std::uint64_t lost = 0, of_ring = 0;

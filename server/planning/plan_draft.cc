@@ -116,8 +116,8 @@ private:
         const std::uint32_t partitions = inputs_.asked.partitions;
         auto wanted = partitions != 0 ? plan_doubling(state_, partitions, partitioner_, replicators_)
                                       : balance::plan_ring(state_, out_.edit, partitioner_, replicators_);
-        // Disks cannot be balanced if the partitioner places virtual nodes at random. Such a partitioner shows itself
-        // by failing on the weights, or by more than doubling the number of virtual nodes to meet them.
+        // Disk usage cannot be balanced with a partitioner that places virtual nodes at random. We recognise such a
+        // partitioner because it either rejects the weights or more than doubles the number of virtual nodes.
         if (!out_.edit.weights.empty() && (!wanted || wanted->ring.claims.size() > 2 * state_.ring.claims.size()))
             return fail(Code::unsupported,
                         "a disk is nearly full, but this partitioner cannot move individual partitions: increase the "

@@ -43,7 +43,8 @@ struct PlanDraft {
     RingReport report;  ///< Its plan number is 0 if there is nothing to commit.
     DataSpread spread;
     CopyBytes copies;
-    /// With an order-preserving partitioner, how many bytes of data the members' per-partition sizes account for.
+    /// Set only with an order-preserving partitioner: the total of the partition sizes that the members have measured.
+    /// If it is far below the size of the data, the distribution of the keys is not known yet.
     std::optional<std::uint64_t> counted;
 };
 

@@ -104,7 +104,8 @@ public:
     }
 
 private:
-    /// Returns how many racks or machines can fail, largest first, without losing more than `spare` replicas.
+    /// Returns how many racks or machines can fail without losing more than `spare` of a partition's replicas. It
+    /// assumes the worst case, in which those that hold the most replicas fail first.
     std::uint32_t losable(const std::vector<std::uint32_t>& group, std::uint32_t spare) {
         for (const std::size_t owner : owners_) ++owners_by_group_[group[owner]];
         sizes_.clear();

@@ -243,8 +243,9 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
             const Error outdated = fail(
                 Code::conflict, "the cluster has changed since this plan was made: run `ashlar cluster plan` again");
             if (planned == planned_.end()) return Result<void>(outdated);
-            // After the loss of a majority, `state` may include a half-finished Paxos change that the plan never saw.
-            // Ignore that change when checking whether the plan is outdated, unless it altered the ring.
+            // After the loss of a majority, `state` may include a change that Paxos had accepted but not decided, and
+            // that the plan therefore never saw. That change does not make the plan outdated unless it altered the
+            // ring.
             const bool is_undecided = state.epoch() > agreed().epoch() && state.ring.members == agreed().ring.members &&
                                       state.replicator == agreed().replicator;
             if (!balance::is_up_to_date(is_undecided ? agreed() : state, planned->edit, *planned->wanted))

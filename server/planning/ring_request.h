@@ -97,10 +97,11 @@ struct RingReport {
     std::uint64_t plan = 0;
     std::vector<PlannedNode> nodes;
     std::uint64_t moved_bytes = 0;
-    std::uint64_t least_bytes = 0;  ///< The minimum that any plan with the same shares would move.
+    std::uint64_t least_bytes = 0;  ///< The fewest bytes that must move for the nodes to reach their new shares.
     std::uint32_t moved_milli = 0;  ///< The ratio of `moved_bytes` to `least_bytes`, in thousandths.
     std::uint64_t seconds = 0;      ///< The estimated duration of the rebalancing.
-    std::uint32_t busiest_now = 0;  ///< The fullest node's share relative to the capacity-weighted mean, x 1000.
+    /// The largest ratio, in thousandths, of a node's share of the data to the share that its capacity entitles it to.
+    std::uint32_t busiest_now = 0;
     std::uint32_t busiest_then = 0;
     std::uint32_t partitions_now = 0;
     std::uint32_t partitions_then = 0;

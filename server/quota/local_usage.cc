@@ -19,8 +19,8 @@ constexpr std::size_t scans_per_step = 32;
 /// Limits the measurement steps in one turn of the event loop, because steps without a scan run on the loop itself.
 constexpr std::size_t steps_per_turn = 16;
 
-/// Returns the share of the ring that `tokens` cover, in units of 1 / whole_ring. The coverages of adjacent ranges add
-/// up exactly.
+/// Returns the share of the ring that `tokens` cover, in units of 1 / whole_ring. The bounds are rounded so that the
+/// results for adjacent ranges add up without a rounding error.
 std::uint64_t coverage_of(const base::TokenRanges& tokens) {
     std::uint64_t sum = 0;
     for (const TokenRange& range : tokens)
@@ -158,7 +158,7 @@ void LocalUsage::record_step(const port::Turn& turn, TableId id, Measurement& me
     measurement.is_partial = measurement.is_partial || !report;
     for (std::size_t i = 0; i < pieces.size(); ++i) {
         if (!report) {
-            // The other replicas account for a range that cannot be read here.
+            // This node cannot read the range, so leave it out of the measurement. The other replicas still report it.
             base::take_away(measurement.tokens, pieces[i]);
         } else if (std::ranges::count(report->unknown, i) != 0) {
             size.unknown.push_back(pieces[i]);

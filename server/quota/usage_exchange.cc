@@ -112,7 +112,8 @@ std::vector<MeasuredTable> UsageExchange::subtree_sums() const {
 
 /// On the root of the tree, computes each table's cluster-wide usage from the sums of all nodes.
 void UsageExchange::decide(const port::Turn& turn, const std::vector<MeasuredTable>& sums) {
-    // A new root waits for its children's reports before it trusts partial sums, or a full table could look empty.
+    // Sums that cover only part of the ring could make a full table look empty. A node that has just become the root
+    // therefore ignores such sums until its children have had time to report.
     const bool is_established = *placed_at_ + silence_most <= turn.now.steady;
     UsageTotals totals;
     for (const MeasuredTable& sum : sums)
@@ -133,7 +134,7 @@ void UsageExchange::adopt(const port::Turn& turn, const UsageTotals& totals) {
     for (const wire::TableBytes& total : totals.tables)
         if (local_.has(total.table)) catalogue_.usage().set(total.table, total.bytes);
     const wire::Message message = totals;
-    // Only a node with a higher ID can be a child, so the totals cannot circulate.
+    // Forward the totals only to children with a higher ID than ours, so that the totals cannot travel in a cycle.
     for (auto child = children_.upper_bound(catalogue_.self()); child != children_.end(); ++child)
         send(turn, child->first, message);
 }

@@ -26,8 +26,8 @@ inline constexpr std::size_t children_most = 32;
 /// Returns the parent of `self` among the sorted nodes, or no value for the root. A parent has a lower ID than its
 /// children, so reports cannot circulate even if the nodes have different lists.
 std::optional<NodeId> parent_among(std::span<const NodeId> nodes, NodeId self);
-/// Returns the size of one copy of a table. A sum that covers less than the ring is not extrapolated, because the data
-/// may be spread unevenly.
+/// Returns the size of one copy of a table, given the sum over its replicas. If the measurements cover less than the
+/// whole ring, their sum is returned as it is. Extrapolating would be wrong for unevenly spread data.
 std::uint64_t usage_of(const MeasuredTable& sum);
 
 class UsageExchange final : public node::Module {

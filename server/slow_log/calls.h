@@ -52,7 +52,8 @@ struct SlowReport {
     std::uint64_t slow = 0;        ///< The number of slow requests, including those that `groups` omits.
     std::vector<SlowRow> groups;   ///< The largest group comes first.
     std::vector<SlowRow> slowest;  ///< Single requests. The slowest comes first.
-    // The names of members whose requests are missing, in whole or in part.
+    // The names of the members whose requests are missing in whole or in part, because they did not respond (`silent`),
+    // run too old a release (`older`), or started within the period (`restarted`).
     std::vector<std::string> silent, older, restarted;
     std::vector<std::string> notes;  ///< The same gaps, as sentences for the operator.
 };

@@ -7,10 +7,12 @@
 
 namespace ashlar::server {
 
-/// Counts requests by table, call, client and cause, and keeps the slowest of each group as its example.
+/// Counts requests in groups by table, call, client and cause, and keeps the slowest request of each group as its
+/// example.
 ///
-/// Once three quarters of the capacity (`room`) is used, new groups no longer distinguish clients, so that thousands of
-/// clients cannot crowd out a cause. Once it is all used, requests that would need a new group are only counted.
+/// At most `room` groups are kept. Once three quarters of them are in use, new groups no longer distinguish between
+/// clients, so that thousands of clients cannot leave no room for another cause. Once all are in use, a request that
+/// would need a new group is only counted.
 class Groups {
 public:
     explicit Groups(std::size_t room) : room_(room) {}

@@ -74,7 +74,8 @@ SlowLogResponse History::collect(Instant now, const SlowLogRequest& asked) const
             keep_single(example);
         }
     }
-    // Merge the largest groups first, because only the groups that are added early stay separate for each client.
+    // Add the largest groups first. Groups stops distinguishing between clients as it fills up, so only the groups that
+    // are added early keep their client.
     sort_by_count(groups);
     Groups merged(groups_sent);
     for (const wire::SlowEntry& group : groups) merged.add(group);

@@ -26,7 +26,8 @@ public:
     SlowLogResponse collect(Instant now, const SlowLogRequest& asked) const;
 
 private:
-    /// The slow requests of one minute. Each entry's age is taken at `began`, before the request, so it is negative.
+    /// The slow requests of one minute. The age in each entry is relative to `began`, the start of the minute. The
+    /// requests come after that time, so their ages are negative.
     struct Minute {
         Instant began;
         std::uint64_t requests = 0;

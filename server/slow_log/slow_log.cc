@@ -34,7 +34,8 @@ SlowLog::SlowLog(const node::Environment& environment, const node::Metadata& met
     source_.observe([this](Instant now, const wire::SlowEntry& entry) {
         if (entry.wait.cause != wire::WaitCause::silent || !peers_.members.disk_hangs(entry.wait.node))
             return record(now, entry);
-        // Blame the disk if it is known to hang, because such a replica never sends the response that would say so.
+        // The request waited for a replica that never answered and whose disk is known to hang. Record the disk as the
+        // cause, because the replica cannot report that itself.
         wire::SlowEntry explained = entry;
         explained.wait.cause = wire::WaitCause::disk;
         record(now, explained);

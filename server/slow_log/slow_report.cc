@@ -146,7 +146,7 @@ std::string ReportBuilder::summary(const SlowReport& report, const Naming& namin
     if (!hung_.empty()) {
         out = kit::text(hung_.size() == 1 ? "the disk of " : "the disks of ", kit::joined(sorted_names(hung_, naming)),
                         hung_.size() == 1 ? " hangs; " : " hang; ", out);
-        // If the main cause is not a node with a hung disk, omit it, so that the summary blames only the hung disk.
+        // A hung disk is the main finding. Mention the most common cause only if it concerns a node with a hung disk.
         if (most && std::ranges::count(hung_, most->wait.node) == 0) return out;
     }
     if (!most || report.slow == 0) return out;

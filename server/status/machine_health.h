@@ -17,8 +17,8 @@ void add_ring_machines(const ledger::Agreed& agreed, std::vector<NodeStatus>& no
 /// Returns the machines on which no member is up, each with the names of its members.
 std::map<std::string, std::vector<std::string>> machines_down(const std::vector<NodeStatus>& nodes);
 
-/// Finds the machines that the ring does not record, and on which it may therefore place two replicas of a key. Returns
-/// a warning for each, with the name of a node on that machine.
+/// Finds the machines whose nodes are not recorded in the ring as sharing a machine. The ring may place two replicas of
+/// a key on such a machine. Returns a warning for each machine, with the name of one of its nodes.
 std::vector<std::pair<std::string, std::string>> misplaced_nodes(const std::vector<NodeStatus>& nodes);
 
 }  // namespace ashlar::server

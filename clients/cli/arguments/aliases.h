@@ -20,7 +20,7 @@ inline constexpr Renamed renamed[] = {
     {"rights", "acl"},
     {"--ample-for", "--scale-down-after"},
     {"--anyway", "--force"},
-    {"--keys", "--tls-dir"},  // `bench` has its own --keys, which takes precedence.
+    {"--keys", "--tls-dir"},  // `bench` has an unrelated option named --keys, which is not treated as this alias.
     {"--least", "--min-nodes"},
     {"--most", "--max-nodes"},
     {"--named-only", "--restricted"},

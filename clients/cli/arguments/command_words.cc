@@ -22,7 +22,8 @@ struct Alias {
     std::string_view parent, word, verb;
 };
 
-/// The names that other stores and shells use for our commands. The help does not show them.
+/// Alternative command names that users know from other stores and shells, such as `set` for `put`. The help does not
+/// show them.
 constexpr std::array<Alias, 18> aliases{{
     {"ashlar", "set", "put"},
     {"ashlar", "write", "put"},
@@ -48,7 +49,8 @@ struct Elsewhere {
     std::string_view word, instead;
 };
 
-/// Commands of other stores whose equivalent here is more than a different name. They only produce a suggestion.
+/// Commands of other stores that cannot be aliases, because the equivalent here needs different arguments. Typing one
+/// prints an error that suggests the equivalent.
 constexpr std::array<Elsewhere, 12> elsewhere{{
     {"incr", "ashlar update KEY --increment 1"},
     {"decr", "ashlar update KEY --increment -1"},

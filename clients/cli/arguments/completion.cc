@@ -22,7 +22,7 @@ struct Candidate {
 /// "json, csv or control (default: ...)".
 std::vector<Candidate> listed_in(const std::string& description) {
     std::string text = description.substr(0, description.find('('));
-    text.erase(0, text.rfind(':') + 1);  // If there is no colon, npos + 1 is 0.
+    text.erase(0, text.rfind(':') + 1);  // Without a colon, rfind() returns npos, and npos + 1 wraps to 0.
     std::vector<Candidate> out;
     std::string word;
     for (char c : text + " ") {

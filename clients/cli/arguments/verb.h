@@ -1,4 +1,5 @@
-// Describes a command, called a verb, as plain data: its options, the variables that they set, and its function.
+// Describes the commands of the CLI as plain data. The code calls a command a verb. A verb has options, the variables
+// that those options set, and a function to run.
 //
 // Each file in commands/ describes its own verbs. Parsing, --help and completion use these descriptions, and a test
 // compares them with the man page.
@@ -57,8 +58,9 @@ private:
     }
 };
 
-/// Describes one command: its options, its subcommands and its function. Each option writes to a target variable, which
-/// must be in an object that does() or keep() returned. The target's initial value is the option's default.
+/// Describes one command: its options, its subcommands and its function. Each option stores its value in a variable,
+/// called its target, whose initial value is the option's default. The target must be a member of an object that does()
+/// or keep() returned, so that it lives as long as the verb.
 struct Verb {
     /// Runs after the whole command line is parsed and before any node is contacted. Returns the usage error, if any.
     using Check = std::function<std::optional<Failure>(const Common& common)>;
@@ -66,7 +68,8 @@ struct Verb {
 
     /// Returns the subcommand with this name, adding it if necessary.
     Verb& verb(const std::string& word, const std::string& description = "");
-    /// Sets the verb's function. Returns the arguments object, which the options fill in and `function` receives.
+    /// Sets the function that the command runs. Returns a new object for the command's arguments: the options store
+    /// their values in it, and `function` receives it.
     template <class Asked>
     Asked& does(Exit (*function)(const Asked&, Session&)) {
         auto asked = std::make_shared<Asked>();

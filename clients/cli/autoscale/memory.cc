@@ -36,7 +36,8 @@ Memory memory_of(const std::string& text, std::int64_t now, std::int64_t time_of
         std::int64_t time = 0;
         if (!(in >> kind >> std::quoted(where.first) >> std::quoted(where.second) >> time >> std::quoted(word)))
             continue;
-        // The stored time is clamped to the present, because a machine whose clock is ahead may have written it.
+        // Convert the stored wall-clock time to our monotonic clock. A time in the future is treated as the present,
+        // because the clock of the machine that wrote it may have been ahead.
         time = std::clamp<std::int64_t>(time, 0, time_of_day) - time_of_day + now;
         // The autoscaler releases only machines whose names it has generated itself.
         const bool is_own = kit::is_given_name(word, where.first);

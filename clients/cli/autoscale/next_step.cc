@@ -71,8 +71,8 @@ void Autoscale::look_for_twins(const Seen& seen, std::int64_t now) {
     twins_ = std::move(found);
 }
 
-/// Returns the names of the nodes that are waiting to join. If several of them have the same name, the capacity advice
-/// lists none of them, so this function picks one and returns its node ID instead.
+/// Returns the names of the nodes that are waiting to join. The capacity advice omits waiting nodes that share a name.
+/// For each such name, this function picks one of the nodes and adds its node ID to the result.
 std::vector<std::string> Autoscale::find_waiting(const thrift::CapacityAdvice& advice, std::int64_t now,
                                                  std::vector<Step>& out) {
     std::vector<std::string> waiting = advice.waiting;
@@ -94,7 +94,8 @@ void Autoscale::find_leaving(const Seen& seen, std::int64_t now) {
     std::erase_if(returned_,
                   [&](const auto& one) { return now - one.second >= stops_within_s || is_in_use(seen, one.first); });
     for (const thrift::NodeStanding& node : seen.nodes) {
-        // A node with epoch 0 was never in a ring, and the machine of a force-removed node is left to the operator.
+        // Skip nodes that were never in a ring (epoch 0). Also skip force-removed nodes, because the operator decides
+        // what happens to their machines.
         if (node.state == "down" || node.epoch == 0 || !is_own_name(node) || given_up_.contains(node.name)) continue;
         if (!machines_.is_awaited(node.name) && !is_in_use(seen, node.name) && !returned_.contains(node.name))
             leaving_.insert(node.name);
@@ -130,7 +131,8 @@ bool Autoscale::cancel_removal(const Seen& seen, std::vector<Step>& out) {
                });
     };
     for (const thrift::CapacityAdvice& advice : seen.advice) {
-        // If the cluster is below --min-nodes, an operator must have requested the removal, so it is not cancelled.
+        // The autoscaler never shrinks a cluster below --min-nodes. If the cluster is smaller than that, an operator
+        // must have requested the removal, so do not cancel it.
         if (advice.have < rules_.least || std::min(advice.wanted, rules_.most) <= advice.have ||
             std::ranges::none_of(advice.leaving, is_ours))
             continue;
@@ -164,8 +166,9 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
         taken.merge(machines_.awaited());
         taken.merge(machines_.set_aside());
         std::string name = free_name(seen, advice.datacentre, taken);
-        // At the machine limit, reuse the name of a machine whose node never appeared. This cannot exceed the limit,
-        // and starts a fresh machine if the operator has stopped the broken one meanwhile.
+        // A broken machine is one whose node never appeared. If the broken machines use up the rest of --max-nodes,
+        // request one of their names again instead of a new name. The add command then starts a machine only if the
+        // operator has stopped the broken one, so the limit is never exceeded.
         const std::vector<std::string> broken = machines_.unreturned(advice.datacentre);
         if (waiting + coming + broken.size() >= lack.machines) {
             name = broken.front();
@@ -249,8 +252,8 @@ void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, s
     out.push_back(std::move(step));
 }
 
-/// Records when each member that is down was last heard from. The polled node may not know this after a restart. In
-/// that case the previous record is kept, or the current time is used if there is no record.
+/// Records when each member that is down was last heard from. The node that we poll may not know that time if it has
+/// restarted itself. The time from the previous poll is then kept, or the current time is used if there is none.
 void Autoscale::note_silent(const Seen& seen, std::int64_t now) {
     std::map<std::string, std::int64_t> silent;
     for (const thrift::NodeStanding& node : seen.nodes) {
@@ -280,7 +283,8 @@ void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& adv
     step.dead = dead->name;
     step.sentence = dead->name + " went down while it was leaving: force-removing it";
     if (std::ranges::count(advice.leaving, dead->name) == 0) {
-        // The replacement needs a new name, because the add command would find the dead node's machine and start none.
+        // The replacement gets a new name. Under the dead node's name, the add command would find that a machine
+        // already exists and would not start another.
         const auto room = static_cast<std::size_t>(std::max(rules_.most - advice.have, 0) + 1);
         const Lack lack{1, room, Place{dead->datacentre, dead->rack},
                         "needs a replacement for " + dead->name + ", which is down"};
@@ -324,7 +328,8 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
 std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
     std::vector<Step> out;
     refusals_.clear();
-    // Ignore a node with an outdated ring. It would advise the last step again, and mistake new members for ex-members.
+    // Ignore the report if the responding node has an outdated ring. Its advice would repeat the step that was just
+    // taken, and it would describe newly added members as nodes that have left.
     if (seen.epoch < epoch_) {
         log_once(out, "", "waiting: the node that responded has not received the latest ring change yet");
         return out;

@@ -116,7 +116,7 @@ private:
     std::set<std::string> given_up_;                ///< Force-removed nodes, whose machines may still exist.
     std::map<std::string, std::int64_t> returned_;  ///< When each removed node's machine was released.
     std::map<std::string, std::string> refusals_;   ///< The latest rejected step, by data centre.
-    /// The informative sentences that were already logged, by data centre.
+    /// The messages that were already logged and must not be repeated, by data centre.
     std::map<std::string, std::set<std::string>> logged_;
 };
 

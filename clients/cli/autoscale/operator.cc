@@ -111,7 +111,8 @@ void Operator::recall() {
     noted_.sentences.clear();  // Problems that the previous autoscaler reported are logged again if they persist.
 }
 
-/// Sends the note if it has changed or is due. An empty note is not resent, as it could erase another autoscaler's.
+/// Sends the nodes the autoscaler's note, which holds its current problems and its state. An unchanged note is sent
+/// again periodically, unless it is empty: an empty note could erase the note of another autoscaler.
 void Operator::leave_note(const Seen& seen) {
     thrift::AutoscaleNote note;
     note.sentences = next_.troubles(seen, now());

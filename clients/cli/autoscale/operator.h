@@ -35,8 +35,9 @@ public:
     using LogWriter = std::function<void(const std::string& sentence)>;
     using Return = std::function<void(const std::string& node)>;
 
-    /// `log_line` receives each message once. `give_back` is called for each node that has left. If it is null, the
-    /// remove command is run instead, or else the log says that the machine can be stopped.
+    /// `log_line` receives each message once. `give_back` is called to release the machine of each node that has left.
+    /// If `give_back` is null, the operator's remove command is run instead. If there is no such command either, the
+    /// log says that the machine can be stopped.
     Operator(const Wanted& wanted, Session& session, LogWriter log_line, Return give_back = nullptr);
 
     /// Polls the cluster once and carries out the steps that are due. Returns the cluster's state, if a node answered.

@@ -15,11 +15,12 @@ using BrokenState = Memory::Broken::State;
 /// After a successful add command, the node has this long to appear in the cluster.
 constexpr std::int64_t patience_s = 15 * 60;
 constexpr std::int64_t retry_most_s = 30 * 60;
-/// A rack is avoided after `tries_most` failed attempts to start a machine there. A single failure is enough if it took
-/// `slow_try_s`, because the cluster lacks a node during each attempt.
+/// A rack is avoided after `tries_most` failed attempts to start a machine there. It is also avoided after a single
+/// failed attempt that took `slow_try_s` or longer, because the cluster is short of a node while it waits.
 constexpr std::int64_t tries_most = 3, slow_try_s = 5 * 60;
 constexpr std::int64_t passed_over_s = 30 * 60;
-/// How long to remember a failed rack. Once a rack has no nodes, only this record shows that the rack exists.
+/// How long to remember a rack's failures. The autoscaler otherwise knows only racks that have nodes, so without this
+/// record it would never retry a rack that has become empty.
 constexpr std::int64_t rack_known_s = 30 * 24 * 3600;
 /// How long to wait before reusing a released machine's name. Names must be reused, because the operator may have
 /// issued certificates for only a fixed set of them.
@@ -46,8 +47,9 @@ std::int64_t OrderedMachines::next_try(const Place& where) const {
     return rack->second.failed + pause_after(rack->second.tries);
 }
 
-/// Whether a failing rack is still being avoided. A failure in any rack of the data centre restarts the waiting period.
-/// Otherwise two racks that fail slowly would be tried in turn, and a third rack would never be tried.
+/// Whether the rack has failed so often that it should be avoided now. It is avoided until no rack of its data centre
+/// has failed for `passed_over_s`. If each rack had its own timer, two racks that take long to fail would be tried
+/// alternately, and a third rack would never get its turn.
 bool OrderedMachines::is_passed_over(const Place& where, std::int64_t now) const {
     const auto rack = memory_.racks.find(where);
     if (rack == memory_.racks.end() || !rack->second.is_hopeless) return false;
@@ -126,7 +128,7 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
             const std::string why =
                 name + " is still not waiting to join " + time_text(patience_s) + " after its add command";
             out.push_back(why + fail(order, why, now) + (returns_ ? "" : ". Check that machine's log, then stop it"));
-            // The time is backdated, so that the machine is released at once.
+            // Backdate the record, so that to_return() releases the machine at once instead of waiting.
             memory_.broken[name] = {order.where, BrokenState::runs_on, now - retry_most_s};
         }
         at = memory_.orders.erase(at);
@@ -144,7 +146,8 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
 std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(std::int64_t now) {
     std::vector<std::pair<std::string, Place>> out;
     for (auto& [name, broken] : memory_.broken) {
-        // This also repeats a release that an earlier autoscaler began without learning the outcome.
+        // A machine whose release has not succeeded after `retry_most_s` is released again. This includes a release
+        // that an earlier autoscaler began but did not see finish.
         if (!returns_ || broken.state == BrokenState::was_returned || now - broken.since < retry_most_s) continue;
         broken = {broken.where, BrokenState::is_returned_now, now};
         out.emplace_back(name, broken.where);

@@ -61,22 +61,24 @@ public:
     void forget(const std::string& node) { memory_.orders.erase(node); }
     /// Stops tracking requested machines whose nodes have appeared or are overdue. Returns a message per overdue one.
     std::vector<std::string> look(const Seen& seen, std::int64_t now);
-    /// Returns the broken machines to release now, and marks them as being released.
+    /// Returns the machines whose nodes never appeared and that are due to be released, and marks them as being
+    /// released.
     std::vector<std::pair<std::string, Place>> to_return(std::int64_t now);
     /// Records the end of the command that releases a machine.
     void returned(const std::string& node, bool well, std::int64_t now);
 
     bool is_awaited(const std::string& node) const { return memory_.orders.contains(node); }
     std::set<std::string> awaited() const;
-    /// The number of machines requested for the data centre whose nodes have not appeared yet.
+    /// Returns how many machines have been requested for the data centre but have no node in the cluster yet.
     std::size_t count_coming(const Seen& seen, const std::string& datacentre) const;
-    /// The names of broken machines, which must not be given to a new machine.
+    /// Returns the names of the machines whose nodes never appeared. These names must not be given to new machines.
     std::set<std::string> set_aside() const;
-    /// The broken machines that have not been released successfully, and so still cost money.
+    /// Returns the machines whose nodes never appeared and that have not been released, so that they still cost money.
     std::vector<std::string> unreturned(const std::string& datacentre) const;
     /// Whether the machine has been or is being released. Its node must not be added if it appears late.
     bool is_given_back(const std::string& node) const;
-    /// Describes the data centre's problems with machines. Each text continues a sentence that begins "autoscale".
+    /// Describes the problems with starting or releasing machines in the data centre. Each text is meant to follow the
+    /// word "autoscale", as in "autoscale cannot start nodes in rack r1 ...".
     std::vector<std::string> troubles(const Seen& seen, const std::string& datacentre, std::int64_t now) const;
 
     const Memory& memory() const { return memory_; }

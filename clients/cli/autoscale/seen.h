@@ -30,8 +30,8 @@ bool is_own_name(const thrift::NodeStanding& node);
 /// Whether a node with this name is a member or is waiting to join. A node that merely appears to be up does not count,
 /// because gossip may still remember an earlier node of that name.
 bool is_in_use(const Seen& seen, const std::string& name);
-/// Returns a name such as "east-5" with the lowest number that is not in `taken`, in use, or held by a node that seems
-/// to be up.
+/// Returns an unused name such as "east-5", with the lowest possible number. A name is unused if it is not in `taken`,
+/// is_in_use() is false for it, and no node with that name seems to be up.
 std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken);
 /// Returns the autoscaler's machines that are still running although their nodes have left.
 std::vector<std::string> find_idle(const Seen& seen, const std::string& datacentre,

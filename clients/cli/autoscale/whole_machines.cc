@@ -12,8 +12,9 @@ namespace {
 
 using Standings = std::vector<thrift::NodeStanding>;
 
-/// Drops the nodes that gossip may remember from an earlier machine of the same name. Keeps the first of these groups
-/// that is not empty: ring members, nodes waiting to join, other running nodes, and nodes that are down.
+/// Given all nodes that report the same machine name, returns those that run on the machine now. Gossip may still
+/// remember the nodes of an earlier machine with that name. The result is the first of these groups that is not empty:
+/// ring members, nodes waiting to join, other running nodes, and nodes that are down.
 Standings present_nodes(Standings nodes) {
     const auto rank = [](const thrift::NodeStanding& node) {
         return node.member ? 0 : is_new(node) ? 1 : node.state != "down" ? 2 : 3;
@@ -39,7 +40,8 @@ thrift::NodeStanding as_one(const Standings& all) {
     return out;
 }
 
-/// Whether a new machine still lacks some of its nodes, judging by whether the capacity advice lists it as waiting.
+/// Whether some nodes of a new machine have not started yet. The capacity advice lists a machine as waiting to join
+/// only once all of its nodes have started.
 bool is_incomplete(const thrift::NodeStanding& machine, const std::vector<thrift::CapacityAdvice>& all) {
     return is_new(machine) && std::ranges::any_of(all, [&](const thrift::CapacityAdvice& advice) {
                return is_in(machine, advice.datacentre) && std::ranges::count(advice.waiting, machine.name) == 0;
@@ -56,7 +58,8 @@ WholeMachines::WholeMachines(Seen nodes) : seen_(std::move(nodes)) {
     const auto unwrap = [this](std::string& word) {
         if (std::string machine(kit::machine_in(word)); machines_.contains(machine)) word = std::move(machine);
     };
-    // If `names` has all of a machine's members (force-removed ones aside), replaces them by the machine's name.
+    // Replaces node names in `names` by the name of their machine, if the list contains all members on that machine.
+    // Force-removed members need not be in the list.
     const auto fold = [&by_machine](std::vector<std::string>& names, const std::vector<std::string>& down) {
         for (const auto& [machine, there] : by_machine) {
             const auto is_named = [&](const thrift::NodeStanding& node) {

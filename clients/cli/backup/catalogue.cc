@@ -16,7 +16,8 @@ Result<Contents> contents_of(Store& store) {
         if (name.ends_with(unfinished_end)) out.unfinished.push_back(name);
         out.names[name] = bytes;
     }
-    // A store that cannot delete files still holds the unfinished manifest of a backup that was completed later.
+    // Ignore the unfinished manifest of a backup that also has a complete one. It remains in stores that cannot delete
+    // files.
     std::erase_if(out.unfinished, [&](const std::string& name) {
         return out.names.contains(name.substr(0, name.rfind('.')) + std::string(complete_end));
     });
@@ -44,7 +45,7 @@ std::vector<std::string> lacks(const Store& store, const Contents& contents, con
 bool has_size(const Contents& contents, const BackupFile& file, bool as_written) {
     const auto at = contents.names.find(file.object);
     if (at == contents.names.end()) return false;
-    if (!at->second) return true;  // Without a listed size, assume that the file is intact.
+    if (!at->second) return true;  // The store lists no size for the file, so assume that it is intact.
     if (as_written || file.stored_bytes) return *at->second == file.stored_bytes.value_or(file.bytes);
     return *at->second > 0 || file.bytes == 0;
 }

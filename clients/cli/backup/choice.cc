@@ -128,7 +128,8 @@ Result<std::size_t> Search::choose_cluster() const {
     if (clusters_.here() && newest(*clusters_.here()) != nullptr) return *clusters_.here();
     // Fail rather than guess, because a damaged manifest may belong to the wanted cluster.
     if (damage_) return *damage_;
-    // `get` and `restore` must not pass off another cluster's data as the user's own.
+    // If no cluster is connected, use the first one found in the store. Commands that return data (`get` and `restore`)
+    // do so only if there is just one, because they might otherwise return another cluster's data.
     if (!clusters_.here() && (!wanted_.whole || clusters_.found().size() == 1)) return clusters_.found().front();
     if (const auto before = clusters_.predecessor()) return *before;
     return ask_for_cluster();
@@ -147,13 +148,15 @@ Failure Search::ask_for_cluster() const {
                    (first.id.empty() ? first.name : first.id) + ", or one of these backups:" + lines);
 }
 
-/// Whether `chosen` may come from a cluster that replaced the cluster of `other`, as after the loss of all disks.
+/// Whether the cluster that took `other` may be the predecessor of the cluster that took `chosen`. This happens when a
+/// cluster loses all its disks and is set up again with a new ID.
 bool Search::may_precede(const Candidate& other, const Candidate& chosen) const {
     std::int64_t since_us = chosen.manifest.began_us;
     for (const Candidate& one : all_)
         if (one.cluster == chosen.cluster) since_us = std::min(since_us, one.manifest.began_us);
     if (clusters_.here() == chosen.cluster && here_->began_us > 0) since_us = std::min(since_us, here_->began_us);
-    // If the older cluster took a backup after the newer one had started, the two merely share the store.
+    // If the supposed predecessor still took backups after the other cluster had started, both clusters ran at the same
+    // time and merely share the store.
     if (newest(other.cluster)->manifest.began_us >= since_us) return false;
     if (other.manifest.cluster != chosen.manifest.cluster)
         return wanted_.cluster.empty() && chosen.is_far_smaller_than(other);

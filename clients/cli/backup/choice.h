@@ -14,7 +14,7 @@ struct Wanted {
     std::string id;       ///< Empty for the newest backup.
     std::string cluster;  ///< A cluster ID or name. Empty for the connected cluster.
     bool whole = false;   ///< Prefers a complete backup to a newer one that may lack writes.
-    /// If the choice is ambiguous, fails with a list of candidates instead of guessing. This reads all manifests.
+    /// If set, an ambiguous choice fails with a list of the candidates. All manifests are read to detect this.
     bool certain = false;
     std::vector<std::string> tables = {};  ///< The tables that matter for the choice. Empty for all tables.
 };

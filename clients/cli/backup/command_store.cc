@@ -50,7 +50,8 @@ private:
 
 StoredName listed(std::string_view line) {
     while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.remove_suffix(1);
-    const std::size_t begin = line.find_last_of(" \t;") + 1;  // If there is no separator, npos + 1 is 0.
+    // Without a separator, find_last_of() returns npos, and npos + 1 wraps to 0.
+    const std::size_t begin = line.find_last_of(" \t;") + 1;
     const std::string_view name = line.substr(begin);
     std::string_view before = line.substr(0, begin);
     while (!before.empty() && (before.back() == ' ' || before.back() == '\t' || before.back() == ';'))

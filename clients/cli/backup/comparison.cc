@@ -10,7 +10,8 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// The size of a client's context for a key that was never written (docs/internals/disk.md, Context).
+/// The largest causal context that a read returns for a key that was never written. A longer context for a key without
+/// a value means that the key has a tombstone. See "Context" in docs/internals/disk.md.
 constexpr std::size_t empty_context_max = 36;
 
 std::vector<std::string> sorted_values(const import::Record& record) {
@@ -47,8 +48,8 @@ Seen seen_of(const import::Record& record, const thrift::MultiGetItem& item) {
     return out;
 }
 
-/// Extracts the causal context from the opaque context that a client receives (docs/internals/disk.md, Context).
-/// Returns nothing for last-write-wins tables (forms 2 and 4), where timestamps have already decided the conflict.
+/// Decodes the vector clock inside the opaque context that a client receives (see "Context" in docs/internals/disk.md).
+/// Returns nothing for a last-write-wins table, where timestamps decide conflicts instead.
 std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
     constexpr std::size_t checksum_bytes = 8;
     const int form = bytes.empty() ? 0 : bytes.front();
@@ -58,8 +59,9 @@ std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
     return kit::CausalContext::parse(bytes.substr(0, bytes.size() - checksum_bytes));
 }
 
-/// Whether another client wrote or removed the key during the restore. This is the case if the causal context `read`
-/// names a coordinator that is in none of `own`, the contexts of the restore's own writes.
+/// Whether another client wrote or removed the key during the restore. `own` holds the causal contexts that the
+/// restore's own writes returned, and `read` is the context that was read back. If `read` mentions a coordinator that
+/// occurs in none of the `own` contexts, somebody else has written.
 bool is_touched(const std::vector<std::string>& own, const std::string& read) {
     std::vector<Actor> actors;
     for (const std::string& context : own)

@@ -12,8 +12,8 @@ enum class Held {
     nothing,  ///< The key never existed, or its tombstone has been purged.
     removed,  ///< The key was removed or has expired.
     same,
-    /// The key has the backup's values and further siblings, or another client removed it concurrently with the
-    /// restore.
+    /// Another client changed the key concurrently with the restore: the key has the backup's values, but also further
+    /// siblings or a concurrent removal.
     beside,
     other,
 };
@@ -37,8 +37,8 @@ public:
     enum class Until { once, there, same };
     /// Reads the key of each record from the cluster, and returns one result for each record.
     Result<std::vector<Seen>> of(const import::Habits& habits, const std::vector<import::Record>& records, Until until);
-    /// Compares a batch that has just been written. If the batch was written without --overwrite, the causal contexts
-    /// of its writes reveal concurrent removals by other clients.
+    /// Reads back a batch that has just been written, and compares it. Without --overwrite, this also detects keys that
+    /// another client removed concurrently, by comparing the causal contexts of the writes with those of the reads.
     Result<std::vector<Seen>> of(const import::Batch& written, Until until);
 
 private:

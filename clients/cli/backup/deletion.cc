@@ -12,7 +12,8 @@ namespace {
 
 /// An unfinished backup counts as abandoned if its manifest has not been rewritten for this long.
 constexpr std::int64_t silence_max_us = std::int64_t{3600} * 1'000'000;
-/// The same limit for release 0.6.0, which rewrites its manifest only after each file and records no time of writing.
+/// Release 0.6.0 does not record when it last wrote a manifest, so its unfinished backups count as abandoned this long
+/// after they began.
 constexpr std::int64_t older_release_us = std::int64_t{86'400} * 1'000'000;
 constexpr std::chrono::seconds look_again{1};
 
@@ -25,8 +26,9 @@ std::string id_of(const std::string& name) {
     return name.substr(0, name.rfind('.'));
 }
 
-/// Returns a manifest's text if the manifest is certainly damaged, and otherwise nothing. A text of the wrong size
-/// proves no damage, because --from-command may have failed midway without reporting an error.
+/// Returns a manifest's text if the manifest is certainly damaged, and otherwise nothing. If the text that was read
+/// differs in size from the stored file, nothing is returned: the download (--from-command) may have been cut short
+/// without an error, and the stored file may be intact.
 std::optional<std::string> remains_of(Store& store, const Contents& contents, const std::string& name) {
     auto text = store.read_whole(name, manifest_bytes_max);
     if (!text || contents.names.at(name) != text->size() || !is_broken(*text)) return std::nullopt;

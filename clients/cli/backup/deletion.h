@@ -12,9 +12,10 @@ namespace ashlar::cli::backup {
 /// Whether an unfinished backup still seems to be running, judging by the times in its manifest.
 bool is_being_made(const Manifest& unfinished, std::int64_t now_us);
 
-/// Returns the IDs of the backups whose manifests are damaged and may be deleted. Such a manifest must belong to this
-/// cluster or list no files. It must also be truncated, or older than the intact backup `whole`. Each manifest is read
-/// again after a pause, in case it was being written.
+/// Returns the IDs of the backups that may be deleted because their manifests are damaged. A damaged manifest qualifies
+/// if it meets two conditions. First, it belongs to this cluster or lists no files. Second, it is truncated or is older
+/// than `whole`, the ID of an intact backup. Each manifest is read again after a pause, in case it was still being
+/// written.
 std::set<std::string> broken_backups(Store& store, const Contents& contents, const Cluster& cluster,
                                      const std::string& whole);
 

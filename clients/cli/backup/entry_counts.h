@@ -9,8 +9,9 @@
 
 namespace ashlar::cli::backup {
 
-/// Waits for each node's count and records it in the manifest, whose nodes are in the order of the checkpoints. Calls
-/// `meanwhile` while it waits. Returns whether a node has found unreadable blocks; such a node is added to `missing`.
+/// Waits until each node has counted its entries, and records the counts in the manifest. `manifest.nodes` must be in
+/// the same order as `checkpoints`. `meanwhile` is called regularly during the wait. Returns whether any node has found
+/// unreadable blocks, in which case that node is added to `manifest.missing`.
 Result<bool> collect_entry_counts(std::vector<NodeCheckpoint>& checkpoints, Manifest& manifest, Output& out,
                                   const std::function<Result<Done>()>& meanwhile);
 

@@ -64,7 +64,7 @@ Result<std::unique_ptr<EntryStream>> EntryStream::open(const Manifest& manifest,
     auto child = Child::start({wanted.program, "--read-backup", wanted.directory}, {}, Child::Pipes::both);
     if (!child) return child.failure();
     out->child_ = std::move(*child);
-    // If ashlard cannot take this input, its output gives the reason, so a failed write is ignored here.
+    // Ignore a failed write. If ashlard rejects the plan and exits, its output reports the reason.
     static_cast<void>(out->child_.write(plan_of(manifest, wanted)));
     out->child_.close_in();
     return out;

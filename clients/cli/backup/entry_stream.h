@@ -55,7 +55,8 @@ public:
 private:
     Result<bool> fill(std::size_t bytes);
     Failure ended_early();
-    /// Records damage if fewer entries were read than the node counted. With `is_exact`, more entries are damage too.
+    /// Compares the entries read from a node's files with the count that the node recorded in the manifest, and records
+    /// damage if there are fewer. If `is_exact` is set, finding more entries also counts as damage.
     void compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read, bool is_exact);
 
     const Manifest* manifest_ = nullptr;

@@ -14,8 +14,8 @@ namespace ashlar::cli::backup {
 /// restricted, so that it is restored that way.
 void keep_rights(const AllRights& rights, Manifest& manifest);
 
-/// The revocations of this backup and of the newest backup of its cluster: going back to older data must not readmit
-/// a certificate that was revoked in between.
+/// Returns the certificate revocations of this backup together with those of its cluster's newest backup. Restoring
+/// older data must not readmit a certificate that was revoked after that data was backed up.
 Result<kit::Names> revocations_for(Store& store, const Manifest& manifest);
 
 /// Fills in the cluster's settings and the identity of the user who runs the restore.

@@ -21,8 +21,8 @@ namespace {
 
 constexpr std::size_t transfers = 4;
 
-/// Returns a private temporary directory with a predictable name, so that the next run finds it. Uses a random name if
-/// another user has taken that name in the shared directory.
+/// Creates or reuses a private temporary directory. Its name is derived from `id`, so that a later run finds the same
+/// directory. If another user already has a file with that name, a random name is used instead.
 Result<std::string> own_directory(const std::string& id) {
     std::error_code unknown;
     const std::string beside = std::filesystem::temp_directory_path(unknown).string() + "/ashlar-";

@@ -56,7 +56,8 @@ struct BackupTable {
     /// The minimum number of nodes that hold a write acknowledged at the table's default consistency level.
     std::int32_t copies = 1;
     boost::json::object settings;  ///< The table's settings, as json_settings() returns them.
-    std::int32_t replicas = 1;     ///< The replica count, limited by the available nodes. Not stored.
+    /// The replica count, capped at the number of nodes. It is not written to the manifest.
+    std::int32_t replicas = 1;
     /// The approximate size of one replica of the table. Backups from 0.2.0 do not record it.
     std::optional<std::uint64_t> bytes_once = {};
     std::optional<bool> read_only = {};  ///< Backups before 0.8.0 do not record this.
@@ -76,7 +77,8 @@ struct Manifest {
     boost::json::object rights = {};   ///< The result of rights_json(). Empty if there were no grants or restrictions.
 
     std::uint64_t bytes() const;
-    /// Returns the number of entries of these tables (or of all) over all nodes, or nothing if a node gave no count.
+    /// Returns the total number of entries that all nodes had in the given tables, or in all tables if the list is
+    /// empty. Returns nothing if some node did not count its entries.
     std::optional<std::uint64_t> entries(const std::vector<std::string>& of_tables = {}) const;
     const BackupTable* table(std::string_view name) const;
     /// Returns the error for a table that is not in the backup. The message lists the tables that are.

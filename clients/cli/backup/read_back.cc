@@ -37,7 +37,8 @@ Result<Done> ReadBack::read(bool all) {
         Waiting& first = waiting_.front();
         const auto age = Clock::now() - first.since;
         if (!all && age < moment && bytes_ < waiting_bytes_max) break;
-        // Wait for concurrent writes to arrive only if other clients have been seen writing to the table.
+        // When checking the last records, sleep for the rest of the delay only if other clients have been seen writing
+        // to the table. Otherwise there are no concurrent writes to wait for.
         if (all && age < moment && others_write_ && interrupted() == 0) std::this_thread::sleep_for(moment - age);
         if (first.mark) {
             through_(*first.mark);

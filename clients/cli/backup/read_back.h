@@ -19,7 +19,8 @@ class ReadBack {
 public:
     using Through = std::function<void(const Position&)>;
 
-    /// Opens its own connections. Calls `through` with a position from mark() once all records up to it are verified.
+    /// The object opens its own connections. It calls `through` with each position that was passed to mark(), as soon
+    /// as all records up to that position have been verified.
     ReadBack(const Session& session, Through through)
         : session_(session), comparison_(session_), through_(std::move(through)) {}
 

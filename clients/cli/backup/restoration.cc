@@ -143,7 +143,7 @@ Result<Done> Restoration::finish() {
 }
 
 /// Refuses to restore into non-empty tables of the cluster that took the backup, because a key that is absent there may
-/// have been removed on purpose. In any other cluster, the existing entries were simply written later.
+/// have been removed on purpose. Non-empty tables are normally accepted in any other cluster.
 Result<Done> Restoration::check_existing_entries() {
     if (wanted_.overwrite || wanted_.keep_existing || wanted_.dry_run || after_) return Done{};
     const std::vector<std::string>& ring = tables_.front()->target().place().nodes;
@@ -230,8 +230,8 @@ Result<Done> Restoration::run(const std::string& directory) {
     begun_ = !wanted_.dry_run;
     state_.identity = identity();
     state_.place = tables_.front()->target().place();
-    // Progress is saved before the first entry, so that a later run knows that the tables' entries came from this
-    // restore.
+    // Save the progress before writing the first entry. A resumed run then knows that the entries in the tables came
+    // from this restore, and does not refuse the tables as non-empty.
     counts_.push_back({before_, left_before_});
     if (begun_) save(after_.value_or(Position()));
     if (*first)
@@ -354,7 +354,7 @@ Result<Done> Restoration::on_batch_done(import::Batch& batch) {
     return read_back_.read(false);
 }
 
-/// Flushes all records up to `at`. The position is saved once they have been read back, unless a record has failed.
+/// Writes the queued records, and marks `at` as the position to resume from once they have been verified.
 Result<Done> Restoration::note(const Position& at) {
     noted_ = Clock::now();
     if (auto done = flush(); !done) return done;

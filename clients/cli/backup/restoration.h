@@ -34,8 +34,8 @@ public:
           read_back_(session, [this](const Position& at) { save(at); }),
           pipeline_(session, none_, [this](import::Batch& batch) { return on_batch_done(batch); }) {}
 
-    /// Declares that the backup comes from another cluster and was chosen only because this cluster has none. This
-    /// cluster has been running since `since_us`.
+    /// Declares that the user did not name this backup: it belongs to another cluster, and was chosen because the
+    /// connected cluster has no backups. `since_us` is a time since which the connected cluster has been running.
     void set_guessed_backup(std::int64_t since_us) { ran_since_us_ = since_us; }
     /// Chooses the tables and checks that the restore can proceed, without changing the cluster. `revoked` lists the
     /// revocations to restore.

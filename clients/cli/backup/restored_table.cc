@@ -32,8 +32,8 @@ Result<Done> RestoredTable::look() {
     if (!target_.facts().told) return failed("cannot look up the table: " + target_.facts().why_not);
     const std::string& resolver = exists ? target_.facts().table->resolver : from.resolver;
     is_serial = target_.facts().resolver_has(resolver, ordered_by_leader);
-    // Keep the original write times only if the table's resolver ignores them and uses the causal context alone.
-    // Otherwise a restored value with an old time might lose against the value that it should overwrite.
+    // Keep the original write times only if the table resolves conflicts by causal context alone. If the resolver
+    // compared times, a restored value with its old time could lose against the value that it should overwrite.
     const auto capabilities = target_.facts().capabilities_of(resolver);
     habits.keeps_times =
         capabilities && (*capabilities & (ordered_by_leader | merges_blind_writes | applies_operations)) == 0;

@@ -37,7 +37,8 @@ public:
     Habits habits;
     Restorer restorer;
 
-    /// Records that wait for a full batch. Those in `slow` have siblings or CRDTs, and need an import::Restorer.
+    /// Records that are queued until a batch is full. `slow` holds the records with siblings or CRDT values, which take
+    /// several writes each (see import::Restorer), and `plain` holds the rest.
     Records plain, slow;
     std::size_t bytes = 0;
 
@@ -50,7 +51,8 @@ public:
     std::int64_t withdrawn = 0;   ///< Another client wrote or removed the key concurrently with the restore.
     std::int64_t removed = 0;     ///< The key had been removed, and was not restored.
     std::int64_t rewritten = 0;   ///< Another client wrote or removed the key after it was restored.
-    // With --overwrite, the keys that had a different value and the keys that had been removed.
+    // With --overwrite, `replaced` counts the keys that had a different value, and `returned` those that had been
+    // removed.
     std::int64_t replaced = 0, returned = 0;
     std::int64_t differing = 0;  ///< Keys that did not have the backup's value when they were read back.
     std::string differing_example;

@@ -122,7 +122,8 @@ private:
                                  " in the backup, so this cluster will accept those certificates");
             return Done{};
         }
-        // A user who cannot read the revocations may still restore into the original cluster, which has them.
+        // The user lacks the permission to read or set revocations. That is acceptable when restoring into the cluster
+        // that took the backup, because that cluster already has them.
         if (!here_.cluster && here_.is_backed_up_cluster) return Done{};
         if (!here_.cluster)
             return failed("nothing was changed: the backup contains " + which +
@@ -143,7 +144,8 @@ private:
         const boost::json::object* grants = tables == nullptr ? nullptr : object_in(*tables, from.name);
         if (!wanted_.rights || grants == nullptr) return Done{};
         if (auto read = read_settings(*grants, kit::table_settings, next); !read) return read;
-        // The restriction may have come from a cluster-wide setting that is not restored, so set it on the table.
+        // The table may have been restricted only by a cluster-wide setting. If the cluster's settings are not
+        // restored, restrict the table itself so that it does not become open to everyone.
         if (!restores_cluster() && recorded.named_only) next.named_only = true;
         return Done{};
     }

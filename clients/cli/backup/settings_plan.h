@@ -54,7 +54,7 @@ struct SettingsPlan {
     std::vector<SettingChange> changes;
     std::vector<std::string> notes;  ///< Sentences that explain what will differ from the backup, and why.
 
-    /// Whether the table refuses writes while its keys are restored.
+    /// Whether the table is read-only and this plan leaves it so, in which case it will reject the restored keys.
     bool stays_read_only(const Destination::Table& table) const;
 };
 

@@ -8,9 +8,9 @@
 
 namespace ashlar::cli::backup {
 
-/// Identifies the connected cluster. Asks the nodes in --endpoints first, and then those in --admin. If only --admin
-/// was given, --endpoints is skipped, except for a restore (`restores`), whose data goes there. Returns nothing if no
-/// node answers or the cluster has no ring yet.
+/// Identifies the connected cluster by asking the nodes in --endpoints, and then those in --admin. If the user gave
+/// only --admin, the default client endpoint is not asked, unless `restores` is set: a restore writes its data to that
+/// endpoint. Returns nothing if no node answers or the cluster has no ring yet.
 std::optional<ThisCluster> this_cluster(Session& session, bool restores = false);
 
 }  // namespace ashlar::cli::backup

@@ -153,7 +153,7 @@ void Driver::apply(const Steer& steer) {
         const auto now = Clock::now();
         if (now >= next_look) {
             check_connections(now);
-            idle_.clear();  // This loop uses even broken connections, so it needs no list of idle ones.
+            idle_.clear();  // This loop also assigns requests to disconnected connections, so it does not use idle_.
             const std::optional<double> rate = steer(std::exchange(tally_, {}));
             if (!rate || (busy_ == 0 && turns_.empty())) return;
             if (*rate == 0) kind_ = Work::reads_back;
@@ -346,7 +346,7 @@ void Driver::check(const Request& request, const std::vector<std::string>& value
 void Driver::finish(std::size_t at, History::Outcome outcome, const std::string& why) {
     Connection& connection = connections_[at];
     const Request& request = connection.request;
-    // An application's write with an unknown outcome counts as refused: its context cannot replace later writes.
+    // A simulated write replaces only what it read, so if it arrives late it cannot undo later writes.
     const bool is_harmless = is_application() && outcome == History::Outcome::unknown;
     if (request.version != 0) history_.end(request.key, is_harmless ? History::Outcome::refused : outcome);
     if (is_application() && request.step == Step::modify) {

@@ -42,8 +42,9 @@ public:
     }
 
 private:
-    /// Stream IDs must increase on each connection but may have gaps, so all connections share one sequence. When it
-    /// wraps after 2^30 requests, the server closes each connection once.
+    /// HTTP/2 stream IDs must increase on each connection but may have gaps, so one counter serves all connections.
+    /// When the counter wraps around after 2^30 requests, the server closes each connection and the benchmark
+    /// reconnects.
     std::string_view request(std::string_view path, const std::string& message) {
         request_ = grpc::call(stream_, path, message);
         stream_ = (stream_ + 2) & 0x7FFF'FFFFU;

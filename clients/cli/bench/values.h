@@ -52,7 +52,8 @@ public:
     std::uint32_t oldest(std::int64_t key) const { return of(key).oldest; }
 
 private:
-    /// Writes that overlap in time form a group, and any of them may survive. `group` is the group's first version.
+    /// The write history of one key. Writes that overlap in time form a group, and any write of the group may end up as
+    /// the key's value. `group` is the first version of the current group.
     struct Key {
         std::uint32_t last = 0, oldest = 0, group = 0;
         std::uint16_t under_way = 0;

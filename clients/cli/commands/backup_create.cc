@@ -256,7 +256,7 @@ Result<Done> Creation::look_at_nodes() {
         auto tables = nodes_.nodes()[i].link->ask(Repeat::never, &Client::describe_tables);
         if (!tables) return tables.failure();
         into.engine = checkpoints_[i].engine();
-        // Nodes before 0.8.0 report their engine only per table. If the guess is wrong, ashlard corrects it on reading.
+        // Nodes before 0.8.0 name their engine only per table. If this guess is wrong, ashlard tries the others.
         if (into.engine.empty()) into.engine = tables->tables.empty() ? "unknown" : tables->tables.front().engine;
         for (const thrift::TableDescription& table : tables->tables) {
             known = known && table.__isset.bytes_here;

@@ -80,7 +80,8 @@ std::string all_found(const Restoration& run, bool whole) {
     const std::string all = std::string(whole ? "Every key" : "The data that this partial backup contains") +
                             " was read back and matches the backup";
     if (run.left_alone() == 0) return all + ".";
-    // A serial table gives every restored value a new write time, so a value that was kept may be older than it looks.
+    // Warn that a kept value may be older than the backup's. In a serial table this is always possible, because a value
+    // from an earlier restore has the time of that restore as its write time.
     if (std::ranges::any_of(run.tables(), [](const auto& table) {
             return table->kept_older > 0 || (table->is_serial && table->kept > 0);
         }))
@@ -221,7 +222,8 @@ Result<Done> check_versions(const Session& session) {
         route.endpoints = {endpoint};
         Connection<thrift::AshlarClient> connection(std::move(route));
         const auto hello = greet(connection);
-        if (!hello || hello->api_version >= knows_age) continue;  // The restore skips unreachable nodes too.
+        // An unreachable node is no risk, because the restore cannot write to it either.
+        if (!hello || hello->api_version >= knows_age) continue;
         return failed("nothing was changed: the node at " + endpoint.text() + " runs ashlard " + hello->server_version +
                       ", which would let restored values override newer writes and removals. Upgrade that node, list "
                       "only newer nodes in --endpoints, or use --overwrite to replace the existing data");

@@ -141,8 +141,8 @@ std::optional<Failure> finish_target(const TypedTarget& typed, const Common& com
     }
     Route& admin = out.into.admin = {{}, "--into-admin", std::max(route.timeout_ms, agreement_ms), false, route.keys};
     if (typed.admin.empty()) {
-        // Assume the default admin port only for nodes on the default client port. For any other node, that admin port
-        // may belong to a different node on the same machine.
+        // Without --into-admin, guess the admin port 7312 only for nodes that use the default client port 7311. A node
+        // on another client port may share its machine with a different node, to which port 7312 belongs.
         for (const Endpoint& node : *clients)
             if (node.port == 7311) admin.endpoints.push_back({node.host, 7312});
         return std::nullopt;

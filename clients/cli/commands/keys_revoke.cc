@@ -32,7 +32,8 @@ struct KeysRevoke {
 
 struct Revoked {
     std::vector<kit::Revocation> all;
-    /// The cluster's revocation entries that --crl deletes, and the entries that it adds to replace some of them.
+    /// With --crl, `removed` lists the revocation entries to delete from the cluster. `rewritten` lists the new entries
+    /// that replace some of the deleted ones.
     std::vector<std::string> removed, rewritten;
     std::vector<std::string> lifted;  ///< The serial numbers that the list no longer revokes.
     std::vector<std::string> notes;
@@ -44,7 +45,8 @@ std::int64_t end_of_day(const std::string& day) {
     return ::strptime(day.c_str(), "%Y-%m-%d", &parts) == nullptr ? 0 : ::timegm(&parts) + keys::day_s;
 }
 
-/// Adds the name's still usable certificates from the CA directory to `into`. The newest one may be spared (see below).
+/// Adds to `into` the certificates that the CA directory has issued under this name and that may still be in use. The
+/// newest certificate is left out on request, or if it belongs to a node and was just renewed.
 Result<Done> add_issued(const KeysRevoke& wanted, const std::string& name, Revoked& into) {
     const auto lines = keys::IssuedList(wanted.directory).read();
     if (!lines) return lines.failure();
@@ -162,7 +164,8 @@ Exit run(const KeysRevoke& wanted, Session& session) {
     request.anyway = wanted.force;
     auto answer = set_cluster(session, request);
     const std::string by_hand = "set its security.revoked" + (entries.size() <= 4 ? " to " + for_a_node : "");
-    // Record the revocation in the CA directory even without a majority, since the operator then applies it by hand.
+    // Record the revocation in the CA directory even if too few nodes were up to agree on it. The operator is then told
+    // to add the revocation to each node's configuration by hand.
     if (answer || answer.failure().exit == Exit::few_replicas)
         if (auto noted = keys::record_revoked(wanted.directory, kit::Revocations(entries)); !noted)
             session.out.complain(

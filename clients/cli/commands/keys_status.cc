@@ -25,8 +25,9 @@ using keys::IssuedLine;
 using keys::KeyFolder;
 using keys::Role;
 
-/// Describes which certificates the node or client in `line` uses: that one, an older one, or one from another CA. If
-/// several other certificates were used only by past connections, just the most recently seen one is listed.
+/// Describes the certificates that a node or client has been seen using. Each is described as the certificate in `line`
+/// itself, an older one, or one from another CA. Of the other certificates that only closed connections have used, just
+/// the most recently seen is listed.
 std::string use_text(const IssuedLine& line, const std::vector<IssuedLine>& issued, const FilesInUse& used) {
     std::string out;
     const FileUser* left = nullptr;

@@ -173,8 +173,8 @@ Exit run(const RightsShow& wanted, Session& session) {
             failed(session.data.where().text() + " runs 0.6.0 or older, which does not support permissions"));
     if (!hello && (session.admin_route.is_usual || hello.failure().exit != Exit::unreachable))
         return session.fail(hello.failure());
-    // Listing everybody's permissions needs the `status` permission. Ask only if this user has it, because the node
-    // would otherwise record that the user tried to use `status` without a grant.
+    // Listing everybody's permissions requires the `status` permission, so request the list only if this user has it.
+    // Otherwise the node would record the request as an access without a grant.
     const auto has_status = [](const thrift::Grant& grant) { return grant.rights.find("status") != View::npos; };
     const bool sees_all =
         !hello || std::ranges::any_of(hello->rights, has_status) || (!hello->named_only && hello->rights.empty());

@@ -97,7 +97,7 @@ Exit print_role(Session& session, const thrift::CreateTableResponse& answer, boo
 
 Exit run(const TablePromotion& wanted, Session& session) {
     const std::string name = escape(wanted.name);
-    // A user who may alter the table can promote it, even without the permissions to look at it first.
+    // Ignore a permission error here: promoting requires only the permission to alter the table, not to describe it.
     const auto before = current_settings(session, wanted.name);
     if (!before && before.failure().error_code != client::api.ERROR_NOT_AUTHORIZED)
         return session.fail(before.failure());

@@ -44,8 +44,8 @@ public:
     const std::string& how() const { return how_; }
 
 private:
-    /// Whether an interrupt signal has arrived since the child started. A signal from before its start does not stop
-    /// the child.
+    /// Whether to stop waiting for the child, because an interrupt signal has arrived and the grace period is over. A
+    /// signal that arrived before the child started is ignored.
     bool must_stop() const;
     bool wait_for(int descriptor, short event) const;
     void end();

@@ -26,15 +26,16 @@ struct SpawnOptions {
 };
 
 struct Spawned {
-    pid_t process = -1;  ///< -1 if no process could be created
-    int error = 0;       ///< An errno value. If there is a process, exec() failed and it exits with code 127.
+    pid_t process = -1;  ///< The child's process ID, or -1 if none could be created.
+    /// The errno of a failure, or 0. If `process` is valid too, then exec() failed, and the child exits with code 127.
+    int error = 0;
 };
 
 /// Runs `words`, searching PATH for the first. The program starts with no signal blocked and SIGPIPE not ignored.
 Spawned spawn(std::vector<std::string> words, const SpawnOptions& options);
 
 struct Printed {
-    int exit = -1;  ///< -1 if the program could not be run or was ended by a signal
+    int exit = -1;  ///< The exit code, or -1 if the program could not be run or was killed by a signal.
     std::string out;
     std::string error;
 };

@@ -28,14 +28,14 @@ void note_signal(const siginfo_t& signal) {
 void end_now(int signal, siginfo_t* origin, void*) {
     if (line_begun != 0 && ::write(STDERR_FILENO, "\n", 1) < 0) line_begun = 0;  // The error cannot be reported.
     note_signal(*origin);
-    if (from_terminal != 0) ::raise(signal);  // SA_RESETHAND has removed this handler
+    if (from_terminal != 0) ::raise(signal);  // Does not call this handler again, because SA_RESETHAND has removed it.
     ::_exit(interrupted_code);
 }
 
 void ring_bell(int, siginfo_t* origin, void*) {
     note_signal(*origin);
     const char ring = 1;
-    if (::write(bell[1], &ring, 1) < 0) return;  // A full pipe is readable already.
+    if (::write(bell[1], &ring, 1) < 0) return;  // If the pipe is full, the waiting side will wake up anyway.
 }
 
 sigset_t deferred_signals() {
@@ -124,7 +124,7 @@ bool wait_readable(int descriptor) {
 }
 
 int end_interrupted(int exit_code) {
-    // A deferred signal that the command did not collect takes its usual effect now.
+    // Unblock the signals that defer_interrupts() blocked. Any that is still pending now has its usual effect.
     const sigset_t signals = deferred_signals();
     ::sigprocmask(SIG_UNBLOCK, &signals, nullptr);
     if (exit_code != interrupted_code || from_terminal == 0) return exit_code;

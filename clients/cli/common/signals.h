@@ -10,11 +10,11 @@ namespace ashlar::cli {
 
 /// Makes SIGINT end the program with exit code 130.
 void end_at_interrupt();
-/// Records the first signal instead of ending the program; a second one ends it at once. Open any file that can block
-/// open(), such as a pipe, before this call.
+/// Makes the first signal set interrupted() instead of ending the program. A second signal ends the program at once. If
+/// opening a file may block, as with a named pipe, open it before this call.
 void watch_interrupts();
-/// Blocks the signals, so that they arrive only in wait_for_interrupt() and no number of them ends the program. Call
-/// this before starting any thread.
+/// Blocks the signals, so that only wait_for_interrupt() receives them and even repeated signals do not end the
+/// program. Call this before starting any thread.
 void defer_interrupts();
 
 /// Whether watch_interrupts() was called. If so, Ctrl-C does not end the program, so callers must avoid blocking.

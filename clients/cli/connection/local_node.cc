@@ -34,9 +34,9 @@ std::optional<boost::json::value> read_settings() {
     std::vector<std::string> command{daemon_program(), "--config-json"};
     Printed printed = run_program(command);
     if (printed.exit != 0) {
-        // In a container, only the running node is given its advertised addresses, and ashlard rejects the
-        // configuration without them. Try again with placeholder addresses. Also set the initial cluster size, because
-        // one of the seeds may be the node itself.
+        // ashlard rejects a cluster configuration that lacks the advertised addresses. In a container, those addresses
+        // are passed only to the running node, so try again with placeholders. Also set the initial cluster size,
+        // because one of the seeds may be the node itself.
         command.insert(command.end(), {"--set", "cluster.initial_size=2"});
         for (const char* address : {"advertise", "advertise_peers", "advertise_background"})
             command.insert(command.end(), {"--set", std::string("listen.") + address + "=127.0.0.1:1"});

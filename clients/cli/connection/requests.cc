@@ -44,7 +44,8 @@ Result<bool> is_serial_table(Session& session, const std::string& table) {
 Result<Done> write_key(Session& session, const std::string& table, const std::string& key,
                        thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
                        const std::function<Result<Done>(const GoOn&)>& ask) {
-    // An ID in the library's own format was probably copied from a failed command's output, so mark this as a retry.
+    // If the user supplied a request ID in the library's own format, it was probably copied from the output of a failed
+    // command. Tell the node that the write is a retry.
     if (options.request_id.size() == 16 && options.request_id.compare(6, 2, "ms") == 0) options.__set_repeated(true);
     if (!options.__isset.request_id) options.__set_request_id(new_request_id());
     thrift::GetRequest read;
@@ -62,7 +63,7 @@ Result<Done> write_key(Session& session, const std::string& table, const std::st
         return retries.go_on(fault, backoff);
     });
     if (done || !retries.doubt) return done;
-    // A serial table answers a retry with a conflict only if no attempt was applied.
+    // In a serial table, a conflict on a retry proves that no attempt was applied, so the outcome is not in doubt.
     const bool is_serial = retries.kind == TableKind::serial;
     if (is_serial && done.failure().error_code == client::api.ERROR_CONFLICT) return done;
     Failure out = session.data.explain(*retries.doubt);

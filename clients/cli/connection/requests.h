@@ -18,8 +18,9 @@ Result<Done> each_page(Session& session, client::Pages& pages,
 /// Asks a node whether the table is serial. False also for a table that does not exist or that the user may not see.
 Result<bool> is_serial_table(Session& session, const std::string& table);
 
-/// Runs the write `ask` with a request ID. Once an attempt has had an unknown outcome, the write is retried for one
-/// more timeout, if `resend` allows that. Until then, `otherwise` decides which failures to retry.
+/// Runs the write `ask` with a request ID, and retries it. While no attempt can have been applied, `otherwise` decides
+/// which failures to retry. Once an attempt has had an unknown outcome, retries continue for one more timeout period,
+/// provided that `resend` allows them for this kind of table.
 Result<Done> write_key(Session& session, const std::string& table, const std::string& key,
                        thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
                        const std::function<Result<Done>(const GoOn&)>& ask);

@@ -27,8 +27,8 @@ std::string without_links(const files::path& path) {
     return unknown ? path.string() : real.string();
 }
 
-/// Whether `path` is under one of the paths in a unit property. Each may begin with `-`, which makes it optional, and
-/// in BindPaths= has the form SOURCE or SOURCE:DESTINATION:OPTIONS.
+/// Whether `path` is under one of the paths that a systemd unit property lists. A listed path may begin with `-`, which
+/// marks it as optional. In BindPaths=, it may be followed by :DESTINATION:OPTIONS.
 bool is_opened(const std::string& path, const std::string& property) {
     std::istringstream words(property);
     for (std::string word; words >> word;) {
@@ -52,7 +52,8 @@ bool may(const Service& service, const struct stat& facts, mode_t wanted) {
 
 constexpr mode_t read = 4, write = 2, enter = 1;
 
-/// Whether the service can use a file. Only the metadata files must be writable, because no other file is rewritten.
+/// Whether the service's user has enough access to a file or directory. Only directories, the lock file and the node
+/// metadata must be writable, because the node never modifies any other existing file.
 bool is_usable(const Service& service, const files::directory_entry& entry, const std::string& data) {
     struct stat facts {};
     if (::stat(entry.path().c_str(), &facts) != 0) return true;  // The file has been removed meanwhile.

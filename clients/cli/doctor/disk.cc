@@ -178,7 +178,7 @@ Check check_space(const NodeSettings& settings, const std::string& directory) {
     if (::statvfs(directory.c_str(), &facts) != 0) return {"disk space", std::strerror(errno)};
     const std::uint64_t free = static_cast<std::uint64_t>(facts.f_bavail) * facts.f_frsize;
     const std::uint64_t reserve = settings.disk_reserve_bytes;
-    // The node warns below this threshold too. See State::little_room() in the storage engine.
+    // `little` is the free space below which the node itself warns. See State::little_room() in the storage engine.
     const std::uint64_t size = free + static_cast<std::uint64_t>(facts.f_blocks - facts.f_bfree) * facts.f_frsize;
     const std::uint64_t share = std::min(size / 10, std::uint64_t{100} << 30);
     const std::uint64_t little = std::max(2 * reserve + 64 * mib, reserve + share);

@@ -28,7 +28,8 @@ Result<client::PatientChannel> open_patient_channel(Session& session) {
             if (!std::exchange(reasons, {}).empty()) session.out.remark("(the cluster responds again)");
             return;
         }
-        // A table's rate limit is not reported as an outage, but a node's resource limit is.
+        // Do not report a table's rate limit as an outage. Errors about a node's own limits also ask the client to
+        // retry later, but they name a setting that begins with "limits." and are reported.
         const std::string_view what = fault->what();
         if (fault->refusal.__isset.retry_after_ms && what.find("limits.") == std::string_view::npos) return;
         if (reasons.size() < outage_reasons_most && reasons.insert(without_digits(fault->what())).second)

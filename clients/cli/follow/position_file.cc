@@ -54,7 +54,7 @@ Result<Done> PositionFile::read() {
     if (file.bad()) return cannot("read", path_);
     text.resize(static_cast<std::size_t>(file.gcount()));
     if (text.size() > position_bytes_max) return unusable(failed("it is too large to be a position"));
-    text.erase(text.find_last_not_of(" \t\r\n") + 1);  // If the text is all white space, npos + 1 is 0.
+    text.erase(text.find_last_not_of(" \t\r\n") + 1);  // For an all-blank text, npos + 1 wraps to 0 and erases it all.
     if (text.empty()) return unusable(failed("it is empty"));
     position_ = from_base64(text);
     if (!position_) return unusable(failed("it is damaged, or was not written by `ashlar follow`"));

@@ -11,7 +11,8 @@ namespace ashlar::cli::follow {
 
 class PositionFile {
 public:
-    /// Locks the file against other followers, and reads it. Only a file that does not exist means "no position".
+    /// Locks the file against other followers, and reads it. A missing file means that there is no position yet; any
+    /// other problem is an error.
     static Result<std::unique_ptr<PositionFile>> open(const std::string& path);
     PositionFile(const PositionFile&) = delete;
     ~PositionFile();

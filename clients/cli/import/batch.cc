@@ -9,8 +9,8 @@ std::int64_t now_us() {
     return duration_cast<std::chrono::microseconds>(system_clock::now().time_since_epoch()).count();
 }
 
-/// A value that expires within this time is sent with a TTL only. A node whose clock is ahead would otherwise reject it
-/// as expired, together with its siblings.
+/// A value that expires within this time is sent with a relative TTL and without its absolute expiry time. A node whose
+/// clock is ahead could otherwise consider the value expired, and reject it together with its siblings.
 constexpr std::int64_t nearly_expired_us = 5'000'000;
 
 std::int64_t seconds_left(std::int64_t expires_us, std::int64_t now) {

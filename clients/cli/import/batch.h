@@ -21,7 +21,8 @@ struct Batch {
     std::vector<Record> records;
     Tally tally;               ///< Counts the invalid records that were skipped, and later the write results.
     std::vector<bool> stored;  ///< Whether each record was stored, once the batch is finished.
-    /// Set with Habits::fills_gaps. contexts[i][j] is the causal context that covers only the j-th write of record i.
+    /// Filled in only if Habits::fills_gaps is set. contexts[i][j] is the causal context of the j-th write of record i,
+    /// and covers no other write.
     std::vector<std::vector<std::string>> contexts;
     std::uint64_t end_offset = 0;  ///< The file offset after the last record read.
     std::uint64_t end_line = 1;

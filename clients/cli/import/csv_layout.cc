@@ -73,8 +73,9 @@ bool are_words(const SampleRow& row) {
                         [](const std::string& name) { return name.empty() || is_number(name); });
 }
 
-/// Whether the first row may be a title, and the second row the real header. The second row must have only words, and
-/// the third a number. The first row must also stand out, by an empty row below it or by spaces after its delimiters.
+/// Whether the first row may be a title and the second row the real header. For that, the second row must contain only
+/// words and the third row must contain a number. The first row must also look different from the others: either an
+/// empty row follows it, or it alone has spaces after its delimiters.
 bool may_be_title(const std::vector<SampleRow>& rows) {
     if (rows.size() < 3 || !are_words(rows[1])) return false;
     auto spaced = [](const SampleRow& row) {
@@ -87,9 +88,10 @@ bool may_be_title(const std::vector<SampleRow>& rows) {
     return false;
 }
 
-/// Returns the index of a header row below a title, or 0 if there is no title. Title rows have one cell, and the header
-/// is the first row with several cells, all of them words. To rule out a one-column file whose values contain the
-/// delimiter, the title must be followed by an empty row, start with a comment mark, or be padded with empty cells.
+/// Returns the index of a header row below a title, or 0 if there is no title. Each title row has one cell. The header
+/// is the first row with several cells, and all of its cells must be words. A file with a single column can look the
+/// same if a value contains the delimiter. The title must therefore also be followed by an empty row, start with a
+/// comment mark, or be padded with empty cells.
 std::size_t below_title(const std::vector<SampleRow>& rows) {
     std::size_t at = 0;
     while (at < rows.size() && at <= title_rows_most && rows[at].fields.size() == 1) ++at;
@@ -137,7 +139,8 @@ bool has_blanks_between(const std::vector<SampleRow>& rows) {
                                                [](const std::string& name) { return name.starts_with(' '); });
 }
 
-/// Chooses the interpretation with the fewest rows above the header, and among those one that fits all rows.
+/// Chooses among several possible layouts the one with the fewest rows above the header. In a tie, a layout that fits
+/// all rows wins. If that does not decide either, the result reports the ambiguity in `flaw`.
 CsvLayout choose(std::vector<Reading> readings) {
     auto better = [](const Reading& a, const Reading& b) {
         return std::pair(a.title_rows, !a.wholly) < std::pair(b.title_rows, !b.wholly);

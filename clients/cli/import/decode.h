@@ -27,8 +27,9 @@ std::uint64_t code_page_line(std::string_view head);
 /// Like code_page_line(head), but scans the whole source.
 std::uint64_t code_page_line(const ByteSource& source);
 
-/// Wraps a source so that it fails with EUCLEAN if its first non-ASCII character is not valid UTF-8. The text before
-/// that is the same in every encoding, and may be imported. After one valid character, everything is passed through.
+/// Wraps a source so that it fails with EUCLEAN if its first non-ASCII character is not valid UTF-8. The ASCII text
+/// before that character is delivered, because it reads the same in every encoding. If the character is valid, the rest
+/// of the source is passed through without checks.
 ByteSource until_code_page(ByteSource source);
 
 /// Returns the encoding that the first bytes identify, or an empty string if UTF-8 is to be assumed.

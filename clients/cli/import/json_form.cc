@@ -155,7 +155,8 @@ Found whole(const json::object& object, const std::string& key_field, std::strin
     if (!bytes) return refuse(why.reason);
     out.record.key = std::move(*bytes);
     out.record.values.push_back({on_one_line(spelled), {}, false, {}});
-    if (object.contains("ttl")) out.unused.emplace_back("ttl");  // The member is stored as data, and sets no expiry.
+    // Note that a member named "ttl" is stored as ordinary data and does not set an expiry.
+    if (object.contains("ttl")) out.unused.emplace_back("ttl");
     out.kind = Found::Kind::record;
     return out;
 }

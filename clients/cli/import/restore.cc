@@ -11,14 +11,16 @@
 namespace ashlar::cli::import {
 namespace {
 
-/// The TTL of a placeholder value (see At::leave), which must disappear even if the import ends before removing it.
+/// The TTL of the placeholder value that is written only to be removed again (see At::leave). The TTL makes the
+/// placeholder disappear even if the import is interrupted in between.
 constexpr std::int64_t left_ttl_s = 60;
 
 }  // namespace
 
 Result<bool> Restorer::table_merges() {
     if (merges_) return *merges_;
-    // Send a CRDT operation that every table rejects. Only a CRDT table's error message says "the key holds".
+    // Probe the table with an invalid CRDT operation, which every table rejects. The error message contains "the key
+    // holds" only if the table is a CRDT table.
     thrift::PutRequest request;
     request.__set_table(habits_.table);
     request.__set_key("-");
@@ -66,7 +68,7 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
     if (habits_.fills_gaps) course.at = course.apart ? At::leave : At::write;
     course.replaces = !record.replaces.empty();
     course.context = record.replaces;
-    // An operation would add to the older value, so that value is removed first.
+    // A CRDT operation would be merged into the existing value instead of replacing it, so remove that value first.
     if (course.replaces && !kinds.empty()) course.at = At::clear;
     return true;
 }
@@ -101,7 +103,8 @@ void Restorer::send(thrift::AshlarClient& client, const std::string& key, const 
     if ((habits_.fills_gaps || habits_.keeps_times) && write.written_us && !course.apart)
         request.__set_written_us(*write.written_us);
     if (write.operation) request.__set_operation(true);
-    // All values get the same earlier context, so that they become siblings, even in a table that forbids blind puts.
+    // Send every value of the record with the same causal context, so that the values become siblings. Sending no
+    // context would do that too, but some tables reject puts without a context.
     if ((!write.operation || course.apart || course.replaces) && !course.context.empty())
         request.__set_context(course.context);
     client.send_put(request);
@@ -151,7 +154,8 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
         course.why = reply.refusal.detail;
         return false;
     }
-    // A serial table has no siblings and takes a context as a condition, so each value replaces the previous one.
+    // A serial table cannot hold siblings, so it rejects the record's second value with a conflict. Send that value
+    // again with the causal context of the previous write, so that it replaces the previous value.
     if (const auto& earlier = batch.contexts[course.index]; error_code == thrift::g_ashlar_constants.ERROR_CONFLICT &&
                                                             course.at == At::write && course.written > 0 &&
                                                             !earlier.empty() && course.context != earlier.back()) {
@@ -194,7 +198,9 @@ void Restorer::begin_again(Course& course) const {
         course.at = At::look;
         course.written = 0;
     } else if (course.at == At::write && course.writes.size() == 1 && course.writes.front().operation) {
-        course.at = At::look;  // Another node may not know the request ID, and would apply the operation twice.
+        // Read the key again instead of resending. Another node may not know the request ID, and would apply the
+        // operation a second time.
+        course.at = At::look;
     }
 }
 

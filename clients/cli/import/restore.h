@@ -35,8 +35,9 @@ private:
         bool operation = false;
         std::optional<std::int64_t> written_us = {};
     };
-    /// The stages of a record. `look` reads the key. `leave` writes a placeholder, so that removing a key that never
-    /// existed yields a causal context. `clear` removes the key, and `write` sends the writes in turn.
+    /// The stages through which a record passes. `look` reads the key, `clear` removes it, and `write` sends the writes
+    /// one by one. `leave` writes a placeholder value before `clear`, because removing a key that never existed would
+    /// not return the causal context that the writes need.
     enum class At { look, leave, clear, write, end };
     /// The progress of one record.
     struct Course {
@@ -46,7 +47,8 @@ private:
         At at = At::look;
         bool apart = false;     ///< The record has several kinds of CRDT, which must be written as concurrent siblings.
         bool replaces = false;  ///< With Habits::fills_gaps, the key has older values that must be replaced.
-        std::string context;    ///< The causal context of the existing value, and later of its removal.
+        /// The causal context of the key's existing value or, once that is removed, of the removal.
+        std::string context;
         std::string request_id = new_request_id();
         std::string why;
     };

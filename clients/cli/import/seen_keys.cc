@@ -8,7 +8,8 @@ namespace {
 
 constexpr std::size_t slots_most = std::size_t{8} * 1024 * 1024;
 
-/// Returns an even fingerprint that is never 0, because 0 marks a free slot.
+/// Returns a hash of the key. Its lowest bit is clear, because that bit marks repeated keys. It is never 0, because 0
+/// marks a free slot.
 std::uint64_t print_of(std::string_view key) {
     return std::hash<std::string_view>()(key) << 1 | 2;
 }

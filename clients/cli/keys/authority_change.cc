@@ -33,7 +33,8 @@ Result<Done> make_next(const KeyFolder& folder) {
     const std::string name = authority_name(folder.cluster(), generation_of(now.name()) + 1);
     auto next = Identity::issue({Role::authority, folder.cluster(), name, {}, authority_days}, nullptr);
     if (!next) return next.failure();
-    // Write the key first. The rotation begins when the new certificate is written, and then needs the key.
+    // Write the key before the certificate. The rotation counts as begun once the certificate is in the file, and from
+    // then on the key must exist.
     if (auto done = write_all(folder.directory(), {{"authority.next.key", next->key_text()}}); !done) return done;
     return write_all(folder.directory(), {{"authority.crt", now.certificate_text() + next->certificate_text(), true}});
 }

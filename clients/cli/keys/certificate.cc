@@ -137,7 +137,7 @@ Result<Identity> Identity::issue(const Subject& subject, const Identity* authori
         if (name->empty()) return misused("the name in a certificate must not be empty");
         if (!is_utf8(*name))
             return misused("\"" + escape(*name) + "\" cannot be used in a certificate: it is not valid UTF-8");
-        // A CA's name includes the cluster's name, and so may be longer.
+        // The length limit does not apply to a CA's name, which is the cluster's name with further words added.
         if (name == &subject.name && subject.role == Role::authority) continue;
         if (name->size() > name_max)
             return misused("\"" + *name + "\" has " + std::to_string(name->size()) +

@@ -38,8 +38,9 @@ Route operator_route(const Session& session, const std::string& directory);
 /// Asks the nodes that operator_route() reaches.
 FilesInUse files_in_use(const Session& session, const std::string& directory);
 
-/// Lists the nodes and clients that lack the files of the latest CA rotation step, each with the reason. Ignores
-/// revoked certificates, clients that have reconnected with new files, and clients that have not been seen for a day.
+/// Lists the nodes and clients that do not yet use the files of the latest CA rotation step, each with the reason. It
+/// leaves out revoked certificates, clients that have since reconnected with new files, and clients that have not been
+/// seen for a day.
 std::vector<std::string> without_last_files(const KeyFolder& folder, const std::vector<IssuedLine>& issued,
                                             const FilesInUse& used);
 

@@ -16,8 +16,13 @@ namespace {
 
 using CrlHandle = std::unique_ptr<X509_CRL, host::OpensslFree<X509_CRL_free>>;
 
-/// Says which revocation list an entry came from. It is stored in the entry's expiry field as decimal digits: 1 for the
-/// kind, 8 for the source and 10 for the issue time. An `owns_plain` source also owns the entries with expiry 0.
+/// Records which certificate revocation list (CRL) one of the cluster's revocation entries came from. The stamp is
+/// stored in the entry's expiry field as a decimal number: one digit for `kind`, eight for `source` and ten for
+/// `issued_s`.
+///
+/// To keep entries short, the first source of each issuer stamps only one entry, with the kind `owns_plain`. All of
+/// that issuer's entries with the expiry 0 then belong to this source too. Any further source stamps every entry, with
+/// the kind `owns_stamped`.
 struct ListStamp {
     static constexpr std::int64_t sources = 100'000'000, times = 10'000'000'000;
     static constexpr std::int64_t owns_plain = 1, owns_stamped = 2;
@@ -115,7 +120,9 @@ Result<std::vector<RevocationList>> read_revocation_lists(const std::string& pat
 
 std::string apply_list(const RevocationList& list, std::set<std::string>& entries) {
     std::vector<std::pair<std::string, kit::Revocation>> of_issuer;
-    bool owns_plain = !list.issuer_hash.empty();  // Entries with no issuer and no stamp come from --serial.
+    // `owns_plain` says whether the issuer's unstamped entries belong to this list. Unstamped entries without an issuer
+    // never do, because an operator added them with --serial.
+    bool owns_plain = !list.issuer_hash.empty();
     for (const std::string& entry : entries) {
         const auto one = kit::Revocation::read(entry);
         if (!one || !one->name.empty() || one->issuer_hash != list.issuer_hash) continue;
@@ -142,7 +149,8 @@ std::string apply_list(const RevocationList& list, std::set<std::string>& entrie
         std::erase_if(serials, [&](const std::string& one) { return !list.is_delta || list.released.contains(one); });
     }
     serials.insert(list.revoked.begin(), list.revoked.end());
-    // Only the first entry records the list's issue time, so that a newer list leaves the other entries unchanged.
+    // Store the list's issue time only in its first entry. If every entry had the time, applying a newer list would
+    // change all of them.
     std::int64_t expiry =
         ListStamp{owns_plain ? ListStamp::owns_plain : ListStamp::owns_stamped, list.source, newest_s}.as_expiry();
     for (const std::string& serial : serials) {

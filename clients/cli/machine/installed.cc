@@ -50,7 +50,8 @@ Result<InstalledNode> read_node(const MachineFiles& files, unsigned node, std::u
     const std::string& directory = out.text("node.data_directory");
     out.process = daemon_in(directory);
     if (const boost::json::value* stored = read.as_object().if_contains("stored")) {
-        // Another cluster's ring is not counted as data: the node discards it if unused, or else check_node() fails.
+        // Metadata of another cluster does not count as data. The node discards such metadata if it was never used, and
+        // otherwise check_node() reports the mismatch.
         const auto cluster = boost::json::value_to<std::string>(stored->at("cluster"));
         out.has_data = stored->at("has_ring").as_bool() && cluster == out.text("cluster.name");
         if (out.has_data) out.stored_name = boost::json::value_to<std::string>(stored->at("name"));

@@ -33,7 +33,8 @@ struct InstalledNode {
 };
 
 struct Installed {
-    InstalledNode shared;  ///< The shared configuration alone, and the state of the first node's data.
+    /// The settings of the shared configuration without any node's own file, and the state of node 1's data directory.
+    InstalledNode shared;
     std::map<unsigned, InstalledNode> nodes;  ///< The nodes that have a file, by number.
     std::uint64_t memory_bytes = 0;           ///< The memory of the machine or container.
 };

@@ -80,7 +80,8 @@ public:
     }
 
 private:
-    /// Returns the node's current state. The first node exists even without a file.
+    /// Returns the node's installed settings and state. Node 1 exists even without a file of its own, in which case it
+    /// uses the shared configuration.
     const InstalledNode& present(unsigned number) const {
         static const InstalledNode none;
         const auto found = installed_.nodes.find(number);
@@ -205,8 +206,8 @@ private:
         const bool is_decided =
             node.text(installed_, "cluster.join") != "no" || settings.contains("cluster.initial_size");
         if (!is_decided && has_ring_) {
-            // Once a ring exists, nodes wait for an operator to add them. This includes the first node if it has seeds,
-            // so that it does not form a new ring after losing its disk.
+            // Once a ring exists, make the nodes wait until an operator adds them. Do this for the first node too if it
+            // has seeds, so that it cannot form a second ring after losing its disk.
             if (node.number != 1 || settings.contains("cluster.seeds")) settings["cluster.join"] = "manual";
         } else if (!is_decided) {
             const auto machines = static_cast<unsigned>(shared_.settings.at("cluster.initial_size").number);

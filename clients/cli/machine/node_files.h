@@ -18,7 +18,7 @@ namespace ashlar::cli::machine {
 inline constexpr unsigned nodes_most = 256;
 
 struct WantedMachine {
-    unsigned nodes = 0;  ///< 0 chooses a number to suit the hardware, but no fewer than exist.
+    unsigned nodes = 0;  ///< If 0, a number is chosen to suit the hardware, but never fewer than are already set up.
     std::string name;    ///< The machine's name. If empty, its current name or else its first node's name.
     /// The number of nodes that form the first ring. If 0, every machine is assumed to run as many nodes as this one.
     unsigned initial_size = 0;

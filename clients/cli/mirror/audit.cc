@@ -9,7 +9,8 @@ namespace {
 
 /// A snapshot may remove ten keys or a tenth of the target's keys, whichever is more, without the operator's consent.
 constexpr std::int64_t few_removals = 10, small_share_divisor = 10;
-/// A write is timestamped before it is stored, so writes up to this long before the recovery point may be unmirrored.
+/// A write gets its timestamp shortly before it is stored. A write whose timestamp is up to this long before the
+/// recovery point may therefore not have been mirrored yet.
 constexpr std::int64_t write_in_flight_us = 250'000;
 constexpr std::size_t example_key_bytes = 60;
 
@@ -24,8 +25,9 @@ Baseline baseline_of(Link& link, Lock& lock) {
 
 using PairHandler = std::function<void(Entry& source, Entry& target, Difference difference)>;
 
-/// Whether the audit may rely on the target's tombstones. They have no timestamp, so they prove nothing if the target
-/// could have lost later writes. In a failback, the time of the failover must also be known.
+/// Whether a tombstone at the target proves that the key was removed after the source's value was written. Tombstones
+/// have no timestamp, so they prove nothing if the target may have lost later writes. When mirroring back after a
+/// failover, the time of the failover must also be known.
 bool has_reliable_tombstones(Link& link, Lock& lock) {
     const Record& record = lock.record();
     if (record.progress.is_incomplete || record.progress.is_repairing) return false;
@@ -33,8 +35,9 @@ bool has_reliable_tombstones(Link& link, Lock& lock) {
     return link.state(Side::target).is_target && lock.synced();
 }
 
-/// Whether an application certainly removed this key, which now exists only at the source, from the target. For a CRDT
-/// on nodes before 0.12.0 the answer is no, because the mirror itself removes a CRDT there before rebuilding it.
+/// For a key that has a value only at the source, whether it is certain that an application removed it from the target.
+/// On nodes before 0.12.0, this is never certain for a CRDT, because there the mirror itself removes a CRDT before
+/// writing it again.
 bool is_certain_removal(const Link& link, const Entry& source, const Entry& target) {
     return has_history(target) && (link.state(Side::target).is_target || crdt_kind(source.values.front()).empty());
 }
@@ -61,7 +64,8 @@ Result<Done> each_revived(Link& link, Lock& lock, const PairHandler& on_pair, co
     });
 }
 
-/// Calls `on_pair` for each key of the target, and for each key that the target has removed but the source has revived.
+/// Calls `on_pair` for each key that has a value at the target. Also calls it for each key that was removed at the
+/// target but has an old value at the source (Difference::revived). Calls `end_page` after each page of keys.
 Result<Done> each_difference(Link& link, Lock& lock, const PairHandler& on_pair, const Link::Attempt& end_page) {
     if (auto clocks = link.check_clocks(); !clocks) return clocks;
     if (auto done = each_revived(link, lock, on_pair, end_page); !done) return done;

@@ -1,5 +1,6 @@
-// Looks for signs that the source has lost data before a snapshot makes the target equal to it, and can copy such data
-// back. Both operations scan one table and look its keys up in the other, so they need little memory.
+// Audits the source of a mirror for lost data. A snapshot makes the target equal to the source, and so could destroy
+// the last copy of such data. audit() looks for it beforehand, and copy_back() copies it back to the source. Both scan
+// one table and look up its keys in the other, so they need little memory.
 #pragma once
 
 #include <map>
@@ -17,7 +18,8 @@ struct Findings {
     bool has_many_removals() const;
     /// Returns the count for each Difference.
     std::vector<std::int64_t> counts() const;
-    /// Whether these findings show a further loss beyond the `earlier` counts(). A few more removals are tolerated.
+    /// Whether these findings show more loss than an earlier audit, whose counts() are in `earlier`. A few additional
+    /// removed keys are tolerated.
     bool exceed(const std::vector<std::int64_t>& earlier) const;
     /// Returns a sentence with the numbers and examples. `with_rewritten` includes the keys that were written again.
     std::string text(bool with_rewritten) const;
@@ -31,11 +33,12 @@ struct Findings {
     std::map<Difference, Keys> by_difference;
 };
 
-/// Compares the source with the target, without changing either. Set `has_merged` after --copy-back has added elements
-/// to the source's sets and maps. A set or map that has all of the target's elements is then not a loss.
+/// Compares the source with the target, without changing either. Set `has_merged` if --copy-back has already added the
+/// target's elements to the source's sets and maps. A set or map then counts as intact if it has all of the target's
+/// elements, even if it has others too.
 Result<Findings> audit(Link& link, Lock& lock, bool has_merged = false);
 
-/// Whether the source has lost any of the recent writes that the mirror remembers (witness.h).
+/// Whether the source has lost any of the few recent writes that the mirror keeps as samples (see witness.h).
 Result<bool> ask_witnesses(Link& link, Lock& lock);
 
 /// Implements --copy-back: copies from the target to the source each key that is classified as lost, older, revived or

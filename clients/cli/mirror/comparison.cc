@@ -52,7 +52,8 @@ private:
     Result<Done> look(Side listed, std::vector<std::string> keys) {
         auto originals = link_.read(Side::source, keys);
         if (!originals) return originals.failure();
-        // When scanning the source, compare all its keys. When scanning the target, compare only those it alone has.
+        // Keys that exist at the source are compared during the scan of the source. The scan of the target therefore
+        // compares only the keys that have no value at the source.
         std::erase_if(*originals, [&](const Entry& entry) { return entry.values.empty() == (listed == Side::source); });
         keys.clear();
         for (const Entry& entry : *originals) keys.push_back(entry.key);
@@ -69,7 +70,8 @@ private:
         return suspect_bytes_ < suspect_bytes_most ? Done{} : look_again();
     }
 
-    /// Waits until the recovery point of each running mirror has passed the present, or its lease has run out.
+    /// Waits until each running mirror has copied all writes made before this call. A mirror that does not update its
+    /// record for a whole lease period is assumed to be dead, and is not waited for.
     Result<Done> await_mirrors() {
         const Time began = link_.host.now();
         std::map<std::string, std::string> first_contexts;

@@ -16,8 +16,8 @@ struct OpenedContext {
         return stamp_us != 0 || kit::ContextCursor(in).next();
     }
 
-    /// Returns the highest dot of each coordinator that has written the key, sorted by coordinator. The context's
-    /// summary entry for the coordinators of past epochs is left out.
+    /// Returns the latest dot of each coordinator that has written the key, sorted by coordinator. A context may fold
+    /// the coordinators of past epochs into one entry (kit::past_actor), which is skipped.
     std::vector<Dot> last_dots() const {
         std::vector<Dot> out;
         kit::Reader in(causal);

@@ -23,7 +23,8 @@ boost::json::array missing_elements(const boost::json::value& lacking, const boo
     return out;
 }
 
-/// Returns the fields and elements of the map `whole` that `lacking` lacks. The JSON parser limits the recursion.
+/// Returns the fields and set elements that are in the map `whole` but not in the map `lacking`. The recursion is
+/// bounded, because the JSON parser limits the nesting depth.
 boost::json::object missing_fields(const boost::json::value& lacking, const boost::json::value& whole, Gap& gap) {
     boost::json::object out;
     for (const auto& [kind, fields] : whole.as_object()) {

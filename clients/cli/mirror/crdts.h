@@ -15,7 +15,7 @@ bool has_several_writers(const Entry& entry);
 /// Whether the causal context proves that the value's write time is that of the very last operation on the key.
 bool shows_last_operation(const Entry& entry);
 
-/// What one set or map lacks compared with another.
+/// The elements and fields that one set or map has and another lacks.
 struct Gap {
     bool is_empty() const { return missing.empty() && !has_other_values; }
 
@@ -23,7 +23,8 @@ struct Gap {
     bool has_other_values = false;  ///< Both maps have a counter or a register, with different values.
 };
 
-/// Returns what `lacking` lacks of `whole`, or nothing unless both hold a single set or both hold a single map.
+/// Returns the elements and fields that are in `whole` but not in `lacking`. Returns nothing unless both entries hold a
+/// single set, or both hold a single map.
 std::optional<Gap> gap_between(const Entry& lacking, const Entry& whole);
 
 }  // namespace ashlar::cli::mirror

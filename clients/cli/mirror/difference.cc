@@ -36,7 +36,8 @@ std::optional<std::int64_t> counter_in(const Versions& values) {
     return sum;
 }
 
-/// Whether the target's CRDT may have an operation that the source never got, although its write time looks old enough.
+/// Whether the target's CRDT may contain an operation that was never mirrored to the source. If several nodes have
+/// written to a CRDT, its write time may be older than its latest operation, so the write time cannot rule this out.
 bool may_hide_write(const Entry& source, const Entry& target, const Fork& fork) {
     if (fork.is_lossless || !has_several_writers(target) || latest_write_us(target.values) >= fork.ended_us)
         return false;
@@ -109,22 +110,26 @@ Difference difference_of(const Entry& source, const Entry& target, const Baselin
     const bool may_be_unmirrored = is_unmirrored || (fork && may_hide_write(source, target, *fork));
     if (source.values.empty()) return may_be_unmirrored ? Difference::contested : Difference::removed;
 
-    // The source's value is old if it was written before the failover, when the time of one is known. Otherwise it must
-    // predate both the recovery point and the target's value, whose write time is the time of copying.
+    // Decide whether the source's value is suspiciously old. If the time of a failover is known, the value is old if it
+    // was written before that time. Otherwise it is old if it was written before the recovery point and before the
+    // target's value. (The write time of the target's value is the time at which the mirror copied it.)
     const std::int64_t written_us = latest_write_us(source.values);
     const bool is_old =
         fork && fork->source_us != 0
             ? written_us < fork->source_us
             : written_us < baseline.mirrored_until_us && written_us + baseline.skew_us < latest_write_us(target.values);
-    // If the target stores CRDTs as plain text, that text must not be copied back over the source's CRDT.
+    // Difference::older lets --copy-back overwrite the source's value. For a counter, set or map, that is safe only if
+    // its write time is reliable and the target stores it as a CRDT rather than as plain text.
     if (is_old && (!is_composite(source) || (shows_last_operation(source) && target.values.front().__isset.kind)))
         return Difference::older;
-    // In a failback, a smaller set or map at the source is no loss: its elements were removed after the promotion.
+    // When mirroring back after a failover, a set or map that is smaller at the source is not a loss: applications have
+    // removed its elements since the source was promoted.
     if (is_old &&
         (!fork || may_be_unmirrored || counter_in(source.values) || bytes_in(source.values) >= bytes_in(target.values)))
         return Difference::shrunk;
     if (fork) return may_be_unmirrored ? Difference::contested : Difference::harmless;
-    // A counter that was lost and then incremented has a recent write time, so only its smaller sum shows the loss.
+    // If the source lost some increments of a counter and was then incremented again, the counter's write time is
+    // recent. The only sign of the loss is that its sum is smaller than the target's.
     const auto is = counter_in(source.values), was = counter_in(target.values);
     return is && was && *was > 0 && *is < *was ? Difference::shrunk : Difference::rewritten;
 }

@@ -12,15 +12,15 @@ bool is_simple(const Versions& values);
 bool has_expiry(const Entry& entry);
 /// Whether anything was ever written to a key, as far as the causal context of a read remembers.
 bool has_history(const Entry& entry);
-/// Returns the causal context for a write that replaces `found`. For an absent key in a serial table, returns an empty
-/// context, which means "only if the key does not exist", because such a table rejects a tombstone's context.
+/// Returns the causal context for a write that replaces `found`. A serial table rejects the context of a tombstone, so
+/// for a removed key in such a table this returns an empty context, which means "only if the key does not exist".
 std::string context_to_replace(const Entry& found, client::TableKind kind);
 
 /// Drops the values that have expired at `clock_us`. If the table cannot hold siblings, also keeps only the newest
 /// value. Returns whether any siblings were dropped for that reason.
 bool fit_to_table(Versions& values, client::TableKind kind, std::int64_t clock_us);
-/// Whether the values, expiry times and kinds are equal. A table without CRDTs reports no kinds, and holds a CRDT as
-/// its text.
+/// Whether both lists have the same values, expiry times and CRDT kinds. Kinds are not compared if `found` comes from a
+/// table without CRDTs, which stores a CRDT as plain text.
 bool is_mirrored(const Versions& wanted, const Versions& found);
 
 /// Classifies how a key differs, to decide whether overwriting the target with the source would destroy data.
@@ -30,18 +30,19 @@ enum class Difference : std::uint8_t {
     removed,    ///< The target has a value, and the source has a tombstone.
     lost,       ///< The target has a value, and the source has no trace of the key.
     older,      ///< The source's value is older than the target's.
-    shrunk,     ///< The source's CRDT has either lost operations, or changed without getting a new write time.
+    shrunk,     ///< The source's CRDT differs but is not newer, so it may have lost operations.
     revived,    ///< The target has a tombstone, and the source has a value from before that removal.
-    recreated,  ///< The target's value may never have reached the source, which has a tombstone of unknown age.
-    contested,  ///< The target's value may never have reached the source, which has changed the key too.
+    recreated,  ///< The source has a tombstone of unknown age, and may never have had the target's value.
+    contested,  ///< The source has changed the key, and may never have had the target's value.
 };
 
-/// When the two tables diverged in a failover. The target has all of the source's writes before `source_us`, and the
-/// source has all of the target's writes before `target_us`. A time is 0 if it is unknown.
+/// The times at which the two tables diverged (forked) in a failover. The target has all writes that the source took
+/// before `source_us`, and the source has all writes that the target took before `target_us`. A time is 0 if it is
+/// unknown.
 struct Fork {
     std::int64_t source_us = 0, target_us = 0;  ///< Each time is by the clock of its own cluster.
     std::int64_t ended_us = 0;                  ///< From this time on, only mirrors have written to the target.
-    bool is_lossless = false;  ///< The target was demoted before `target_us`, so it has no later writes.
+    bool is_lossless = false;  ///< The target stopped taking writes before `target_us`, so the source has all of them.
 };
 
 struct Baseline {

@@ -11,7 +11,8 @@ namespace ashlar::cli::mirror {
 template <class Client, class Answer, class Request>
 using Greeting = void (Client::*)(Answer&, const Request&);
 
-/// Whether any node is running. Each is asked separately, because failing over would hide a refusal by a busy node.
+/// Whether any node is running, even if it is too busy to serve us. Each node is asked on a channel of its own. A
+/// shared channel would fail over from a busy node and report only the error of the last node that it tried.
 template <class Client, class Answer, class Request>
 bool has_live_node(const client::Channel& usual, Greeting<Client, Answer, Request> greeting) {
     return std::ranges::any_of(usual.endpoints, [&](const Endpoint& node) {

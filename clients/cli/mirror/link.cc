@@ -68,7 +68,8 @@ Result<Done> Link::read_batch(Side side, std::span<const std::string> keys, std:
         auto reading = table(side).read(keys);
         if (!reading) return reading.failure();
         states_[place] = reading->state;
-        // Update the clock offset. Skip a very slow call as too imprecise, unless it proves the old offset wrong.
+        // Update our estimate of the cluster's clock. A very slow call gives an imprecise reading, so use such a
+        // reading only if it contradicts the current estimate.
         const Time ended = host.now();
         const std::int64_t clock_us = reading->state.clock_us;
         if (!offsets_us_[place] || microseconds_between(began, ended) < clock_tolerance_us / 4 ||

@@ -13,7 +13,7 @@ enum class Side : std::uint8_t { source, target };
 /// The largest tolerated skew between the two clusters' clocks. Beyond it, a table with TTLs is not mirrored.
 inline constexpr std::int64_t clock_tolerance_us = 60'000'000;
 
-/// Whether a request that failed like this may succeed later without a change to the command.
+/// Whether the failure is transient, so that the same request may succeed later.
 bool may_pass(const Failure& failure);
 /// Prefixes the failure's message with the side that it came from.
 Failure at_side(Side side, Failure why);
@@ -42,8 +42,9 @@ public:
 
     /// The table's state as of the last read or refresh.
     const TableState& state(Side side) const { return states_[static_cast<std::size_t>(side)]; }
-    /// Returns the earliest reading that a cluster's clock may have at the local time `time`. Only a range is known,
-    /// because the node may have read its clock at any moment during the call that measured it.
+    /// Returns the earliest time that a cluster's clock may show at the local time `time`, and latest_clock_at()
+    /// returns the latest. The two differ by the duration of the call that read the clock, because the node may have
+    /// read it at any moment during that call.
     std::int64_t clock_at(Side side, Time time) const;
     std::int64_t latest_clock_at(Side side, Time time) const;
     /// How far the target's clock is ahead of the source's.
@@ -61,7 +62,8 @@ public:
     Status status;
     /// Called regularly during long operations, to renew the mirror's lock.
     Attempt keep_alive = [] { return Done{}; };
-    /// The target's term, which each promotion changes. If set, reads of the target fail once its term differs.
+    /// The target's term, a number that changes whenever the table is promoted. If this is set, reads of the target
+    /// fail once the table has a different term.
     std::optional<std::int32_t> term;
 
 private:

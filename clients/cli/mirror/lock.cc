@@ -28,7 +28,8 @@ bool has_ended_fork(const Share& share, const std::vector<Record>& records) {
     return covered > 1 - 1e-9;
 }
 
-/// Chooses whose clock timestamps the record: the target's, unless it is far ahead and so could understate the lag.
+/// Chooses the clock for the times in the mirror's record. This is normally the target's clock. If that clock is far
+/// ahead, the source's is used, because a recovery point in the future would understate the lag.
 Side clock_of_records(const Link& link) {
     return link.skew_us() > clock_tolerance_us ? Side::source : Side::target;
 }
@@ -129,7 +130,8 @@ Record Lock::inherit(const std::vector<Record>& records) const {
     }
     out.progress.has_expiries = has_expiries;
     if (latest == nullptr) out.progress.is_forked = out.fork && !has_ended_fork(share, records);
-    // When token ranges merge, inherit their lowest `recoveries`, so that no recovery of the source escapes an audit.
+    // Progress::recoveries counts the source's recoveries from a lost majority that have been audited. If this token
+    // range combines several earlier ranges, take their lowest count, so that no recovery goes unaudited.
     for (const Record& one : records)
         if (latest == nullptr && one.share.overlaps(share) && one.progress.recoveries && !is_superseded(one, records))
             out.progress.recoveries = std::min(out.progress.recoveries.value_or(INT32_MAX), *one.progress.recoveries);
@@ -169,7 +171,8 @@ Result<Done> Lock::outwait(Record rival) {
 }
 
 bool Lock::is_due() {
-    // Storing is also due after any failure at the target, since that compare-and-set reveals if the target lost data.
+    // Store the record after any failure at the target, too. The target may have lost data in the meantime, and the
+    // compare-and-set on the record would reveal that.
     return !is_held_ || failures_seen_ != link_.target_failures() ||
            link_.host.now() >= renewed_ + std::chrono::milliseconds(own_.lease_ms / 5);
 }
@@ -179,8 +182,8 @@ Result<Done> Lock::renew() {
 }
 
 Result<Done> Lock::keep_alive() {
-    // If the mirror has a problem, a failover may follow, so store a new recovery point at once. A later failback
-    // trusts only the stored point, and must assume that every write after it was not mirrored.
+    // If the mirror has a problem, a failover may follow, so store a new recovery point at once. When the tables are
+    // later mirrored back, every write after the stored recovery point has to be treated as not mirrored.
     const bool is_urgent = has_news_ || (covers_new_writes_ && !link_.status.problem().empty());
     const std::chrono::milliseconds interval(own_.lease_ms / (covers_new_writes_ ? 20 : 5));
     if (!is_held_ || (!is_urgent && link_.host.now() < renewed_ + interval)) return Done{};

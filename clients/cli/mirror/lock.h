@@ -21,8 +21,9 @@ public:
     /// `own` names the two tables, the share and the lease. Its `holder` is the name of this process.
     Lock(Link& link, Record own);
 
-    /// Waits until no other process mirrors any key of this token range, takes the lock, and loads the progress. A new
-    /// range inherits the progress of a range that contains it. It starts as stopped if an overlapping range is.
+    /// Waits until no other process mirrors any key of this token range, takes the lock, and loads the progress. If the
+    /// range has no record yet, it inherits the progress of a range that contains it. If the mirror of an overlapping
+    /// range has stopped because of possible data loss, this mirror is stopped too.
     Result<Done> acquire(const Admit& admit);
     /// Stores the record if that is due, and fails if the lock was lost. Call this before each write.
     Result<Done> renew();
@@ -41,22 +42,24 @@ public:
     void restart_at(const std::optional<std::string>& position);
     /// Moves the cursor and the record to `position`. Call this once all earlier changes have been applied.
     void advance(const std::string& position);
-    /// Call this before each write to the target.
+    /// Notes that the target is about to change. Call this before each write to the target.
     void note_write() { has_unsaved_writes_ = has_uncovered_writes_ = true; }
-    /// Whether a failure at the target has reset the cursor to the stored position. If so, the current page must not
-    /// count as applied. end_rewind() clears this flag.
+    /// Whether the cursor was moved back (rewound) to the last stored position, which happens after a failure at the
+    /// target. The current page must then not be counted as applied. end_rewind() clears this flag.
     bool is_rewound() const { return is_rewound_; }
     bool end_rewind() { return std::exchange(is_rewound_, false); }
     Fence fence() const;
     /// The latest time up to which the target has received all of the source's writes, even if it has lost data since.
     std::optional<Time> synced() const { return synced_; }
-    /// Like synced(), but in a chain of mirrors it refers to the writes of the chain's first table.
+    /// Like synced(), but if the source is itself fed by mirrors, returns the time up to which the target has received
+    /// the writes of the first table in that chain.
     std::optional<Time> recovery_point() const;
     /// Records that the target is in sync up to `time`. `limit` is the source's own recovery point, if it is known.
     void set_synced(Time time, std::optional<Time> limit);
     /// Marks the lag of the mirrors that feed the source as unknown, until the next set_synced().
     void doubt_upstream();
-    /// Makes the lag unknown until a new snapshot has ended.
+    /// Records that the target may have lost data. This schedules a new snapshot, and the lag is reported as unknown
+    /// until that snapshot has ended.
     void doubt_target();
 
 private:
@@ -87,14 +90,16 @@ private:
         std::optional<Time> synced;
         std::optional<std::string> cursor;
     } checkpoint_;
-    bool has_uncovered_writes_ = false;  ///< There have been writes since the last recovery point.
-    bool covers_new_writes_ = false;     ///< The stored recovery point lags behind writes that were since mirrored.
+    bool has_uncovered_writes_ = false;  ///< The target was written since the last call of set_synced().
+    bool covers_new_writes_ = false;  ///< The recovery point has advanced past new writes, but has not been stored yet.
     bool has_unsaved_writes_ = false, is_rewound_ = false;
-    /// Set by a rewind, to store the record after the next page. Otherwise repeated failures could undo all progress.
+    /// Set when the cursor is moved back after a failure, so that the record is stored as soon as one page has been
+    /// applied. Otherwise frequent failures could keep moving the cursor back to the same position.
     bool saves_next_page_ = false;
-    Time renewed_;                    ///< when the last successful write of the record began
+    Time renewed_;                    ///< When the last successful write of the record began.
     std::int64_t failures_seen_ = 0;  ///< Link::target_failures() at the last successful write of the record
-    /// The generation and sequence of the record last written. Reading an earlier one shows that the target lost data.
+    /// The generation and sequence number of the last record that was stored successfully. If a later read returns an
+    /// older record, the target has lost data.
     std::pair<std::int64_t, std::int64_t> acknowledged_;
     bool is_held_ = false, was_lost_ = false, has_seen_records_ = false, has_gone_back_ = false;
     bool has_news_ = false;     ///< The record has an important change, and should be stored at once.

@@ -75,7 +75,8 @@ private:
         return why;
     }
 
-    /// Replaces a node's error by its cause if the tables' states show one, such as a promotion of the target.
+    /// Returns a more helpful error than the node's if the state of a table explains the failure, for example because
+    /// the target has been promoted.
     Failure explained(const Failure& why) {
         if (why.error_code == 0 || link_.host.is_interrupted()) return why;
         if (const auto target = link_.target.read({}); target && target->state.is_promoted)
@@ -95,7 +96,8 @@ private:
         has_snapshot_begun_ = false;
         snapshot_end_ = link_.host.now();
         if (accepted_recoveries_) {
-            // Change the ID, so that a supervisor that repeats this command line cannot accept a later loss.
+            // Give the stop a new ID, so that the argument of --accept-loss works only once. A process supervisor that
+            // reruns the same command line then cannot accept a later loss.
             lock_.record().stop.id = new_stop_id();
             if (auto saved = lock_.save(); !saved) return saved;
         }
@@ -110,7 +112,8 @@ private:
             if (!copied) return copied.failure();
             link_.host.remark("copied " + counted(static_cast<std::size_t>(*copied), "key") + " back to the source");
         }
-        // Task::check reads the feed to its end before its snapshot, which would miss removals with no tombstone.
+        // Task::check first reads the feed to its end, and only then takes its snapshot. A snapshot alone could not
+        // tell a removal whose tombstone has been purged from a lost key.
         if (plan_.task == Task::check && progress().position) progress().needs_copy = true;
         lock_.restart_at(plan_.task > Task::check ? std::nullopt : progress().position);
         may_wait_ = false;
@@ -135,7 +138,8 @@ private:
         return Done{};
     }
 
-    /// Whether a task other than `follow` is done. If the last page had changes, one more is read to reach zero lag.
+    /// Whether a task that ends after catching up is done. If the last page of the feed contained changes, one more
+    /// page is read, because only an empty page shows that the lag is zero.
     bool is_finished() const {
         return plan_.task != Task::follow && caught_up_pages_ > (link_.status.is_level ? 0 : 1);
     }
@@ -149,7 +153,8 @@ private:
         return link_.refresh(Side::source);
     }
 
-    /// Reacts to clock skew. A node with a fast clock may have expired values early, so a new snapshot may be needed.
+    /// If the two clusters' clocks disagree, switches to other nodes. If the table has values with a TTL, this also
+    /// schedules a new snapshot, because a node whose clock is ahead may have expired values too early.
     void note_clocks() {
         if (link_.check_clocks()) return;
         link_.source.try_another_node();
@@ -205,10 +210,12 @@ private:
         return Done{};
     }
 
-    /// Advances the recovery point after a feed call that did not wait. Both time arguments were read before the call.
+    /// Advances the recovery point after a page was fetched without long-polling. `began` and `source_clock_us` are the
+    /// local time and the source's time just before the fetch.
     void note_progress(const thrift::ChangesResponse& page, Time began, std::int64_t source_clock_us, bool was_empty) {
         if (progress().needs_copy) {
-            // The feed is followed to its end before the new snapshot, so that the audit finds few differences.
+            // A new snapshot is due, but start it only once the feed has caught up. The audit before the snapshot then
+            // finds few differences.
             if (!page.caught_up || (progress().has_expiries && !link_.check_clocks())) return;
             progress().needs_copy = false;
             progress().is_repairing = true;
@@ -227,7 +234,8 @@ private:
     }
 
     void set_synced(Time time, std::int64_t source_clock_us) {
-        // A snapshot can leave stale values, so the recovery point counts only once it has passed the snapshot's end.
+        // Keys that changed during a snapshot may be stale at the target. Do not advance the recovery point until the
+        // feed has been applied up to the time at which the snapshot ended.
         if (progress().awaits_recovery_point && time < snapshot_end_) return;
         progress().awaits_recovery_point = false;
         upstream_.set_synced(time);
@@ -238,11 +246,13 @@ private:
     /// Whether --accept-loss or --force allows the current snapshot to destroy data that only the target has.
     bool has_consent() { return accepted_recoveries_ || progress().may_replace; }
 
-    /// Stops the mirror if the source lost data. Checks before a snapshot, and after recovery from a lost majority.
+    /// Audits the source, and stops the mirror if the source seems to have lost data. The audit runs only when a
+    /// snapshot begins, or after the source's cluster has recovered from the loss of a majority of its nodes.
     Result<Done> check_source(bool snapshot_begins) {
         const std::int32_t recoveries = link_.state(Side::source).recoveries;
         const bool has_recovered = recoveries > progress().recoveries.value_or(recoveries);
-        // The consent given by --accept-loss does not cover a later loss, so a new recovery or snapshot ends it.
+        // --accept-loss covers only the loss that was reported to the operator. It no longer applies if the source has
+        // recovered from another lost majority, or if a second snapshot begins.
         if (accepted_recoveries_ && (recoveries > *accepted_recoveries_ || (snapshot_begins && has_snapshot_begun_)))
             accepted_recoveries_.reset();
         if (has_recovered || (snapshot_begins && lock_.cursor())) progress().may_replace = false;
@@ -258,7 +268,8 @@ private:
         const bool has_lost_data = has_recovered || has_gone_back_ || findings->show_loss() ||
                                    (!record.stop.reason.empty() && !record.stop.is_for_removals);
         const bool is_rewritten = has_lost_data && findings->count(Difference::rewritten) != 0;
-        // A source that was reset to an earlier state can show an old tombstone in place of a later value.
+        // If the source may have been reset to an earlier state, its tombstones are suspect: a tombstone may be an old
+        // one that has reappeared in place of a later value.
         const bool may_have_gone_back = has_recovered || has_gone_back_ || (has_lost_data && !progress().is_forked);
         const bool is_removal_suspect = may_have_gone_back && findings->count(Difference::removed) != 0;
         if (accepted_recoveries_
@@ -290,7 +301,8 @@ private:
         return has_copied ? remaining_failure(record.stop) : stop_failure(record);
     }
 
-    /// Writes changes to the target. With `shows_removals`, stops if a key is gone at the source without a tombstone.
+    /// Writes changes to the target. `shows_removals` means that a key which was really removed at the source must have
+    /// a tombstone there. A key that is gone without one has then been lost, and the mirror stops.
     Result<Done> write(std::vector<Entry> changes, bool shows_removals) {
         const bool is_in_snapshot = link_.status.phase != Phase::following;
         std::vector<Witness> witnesses = progress().witnesses;
@@ -309,8 +321,9 @@ private:
     }
 
     Result<Done> apply(std::vector<Entry> changes, bool is_in_snapshot) {
-        // In a snapshot, a key that is gone without a tombstone may have been lost, whereas a change log proves a
-        // removal. Serial tables are exempt: their feed shows no tombstones, but delivers only keys that were written.
+        // A removal in the change log is always genuine. In a snapshot, however, a key with neither a value nor a
+        // tombstone may have been lost, so write() must check for that. The check is skipped for serial tables, whose
+        // feed never shows tombstones and delivers only keys that were once written.
         const auto applied =
             write(std::move(changes), is_in_snapshot && link_.source.kind != client::TableKind::serial);
         const bool is_full = !applied && applied.failure().error_code == client::api.ERROR_NO_SPACE;
@@ -331,8 +344,9 @@ private:
         snapshot_end_ = link_.host.now();
     }
 
-    /// Removes the target's keys that the source does not have. Looking each key up at the source needs no list of the
-    /// snapshot's keys, and so also works for a snapshot that an earlier process began.
+    /// Removes the keys that the target has and the source does not. Each of the target's keys is looked up at the
+    /// source. This avoids keeping a list of the snapshot's keys, and so also works if an earlier process began the
+    /// snapshot.
     Result<Done> remove_strays() {
         link_.set_phase(Phase::removing);
         return link_.each_page(Side::target, [this](const std::vector<std::string>& keys) -> Result<Done> {
@@ -357,8 +371,9 @@ private:
     bool has_gone_back_ = false;
     bool may_wait_ = false;
     int caught_up_pages_ = 0;
-    /// Set while --accept-loss is in force. It holds how often the source had recovered from a lost majority when the
-    /// mirror stopped. It is never stored, so an interrupted run leaves the mirror stopped.
+    /// Set while --accept-loss is in force. The value is the number of times that the source's cluster had recovered
+    /// from a lost majority when the mirror stopped. It is kept only in memory, so the mirror stays stopped if this run
+    /// is interrupted.
     std::optional<std::int32_t> accepted_recoveries_;
     Time next_room_search_;
     Time snapshot_end_;  ///< The time by which the last snapshot had ended.

@@ -1,7 +1,9 @@
-// A one-way mirror: applies a table's change feed to a table in another cluster (docs/disaster_recovery.md).
+// A one-way mirror, which applies a source table's change feed to a target table in another cluster
+// (docs/disaster_recovery.md). Its recovery point is the time up to which the target has all of the source's writes.
 //
-// It follows two rules. It never destroys what may be the last copy of some data, but stops until an operator has
-// decided. And its recovery point advances only on evidence that the target has every write up to that time.
+// The mirror follows two rules. First, it never destroys what may be the last copy of some data, but stops until an
+// operator has decided. Second, it advances the recovery point only when it has evidence that the target has every
+// write up to that time.
 #pragma once
 
 #include "mirror/record.h"

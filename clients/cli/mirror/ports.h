@@ -18,12 +18,13 @@ using Entry = thrift::ScanEntry;
 using Versions = std::vector<thrift::VersionValue>;
 
 struct TableState : thrift::MirrorState {
-    /// Whether the node reports this state (0.12.0 or later). If not, only the clock is set, from the local machine.
+    /// Whether the node reported this state, which requires version 0.12.0 or later. If it did not, only the clock is
+    /// filled in, and it is taken from the local machine.
     bool is_reported = false;
 };
 
 struct Reading {
-    std::vector<Entry> entries;  ///< in the order of the keys
+    std::vector<Entry> entries;  ///< In the order of the keys.
     TableState state;
 };
 
@@ -32,7 +33,8 @@ struct KeyPage {
     std::optional<std::string> next;
 };
 
-/// Lets the target refuse the writes of a mirror that has been superseded.
+/// A fencing token that is sent with each write. It lets the target reject the writes of a mirror whose lease has
+/// expired, or that was started before the table was promoted.
 struct Fence {
     std::int32_t term = 0;
     /// The end of the lease by the target's clock. It is set if the table is a mirror target.
@@ -79,9 +81,10 @@ public:
     virtual ~RecordStore() = default;
 
     virtual Result<std::vector<Entry>> read() = 0;
-    /// Stores a record by compare-and-set on the causal context `expected`, and returns the new context. Returns
-    /// nothing if the context differs. It also returns nothing if it would need a new connection, as the cluster may
-    /// have been restored meanwhile. `protects` asks the cluster to mark the table as a mirror target first.
+    /// Stores a record if its causal context still equals `expected`, and returns the new context. Returns nothing if
+    /// the context differs. Also returns nothing if the call would need a new connection, because the cluster may have
+    /// been restored in the meantime and the caller must read the record again. If `protects` is set, the cluster first
+    /// marks the table as a mirror target, which closes it to other writers.
     virtual Result<std::optional<std::string>> store(const std::string& key, const std::string& value,
                                                      const std::string& expected, std::int32_t term, bool protects) = 0;
 };
@@ -93,8 +96,8 @@ struct Status {
 
     Phase phase = Phase::starting;
     std::string holder;    ///< While waiting, the process that has the lock.
-    std::string retrying;  ///< why the current request is being retried, or empty
-    std::string delay;     ///< why the last page could not be fetched or applied, or empty
+    std::string retrying;  ///< Why the current request is being retried, or empty.
+    std::string delay;     ///< Why the last page could not be fetched or applied, or empty.
     /// The recovery point: the target has all writes that the source had acknowledged at this time. In a chain of
     /// mirrors, this refers to the first source.
     std::optional<Time> synced;

@@ -11,11 +11,12 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
     out.table = out.target = note_name(records.front().target);
     out.source = records.front().source;
     out.upstream = records.front().upstream;
-    // Find the earliest recovery point of all token ranges: take a time in the far future and subtract the lag then.
+    // The failover's time is the earliest recovery point of all token ranges. lag_us_of() returns the age of that
+    // point, so compute the age at a time in the far future and subtract it from that time.
     TableState later = target;
     later.clock_us = end_of_time_us;
     for (Record& record : records) {
-        // Use the recovery point by the source's clock, which a mirror of version 0.11.0 did not record.
+        // Prefer the recovery point by the source's clock. Records of version 0.11.0 (generation 0) do not have it.
         if (record.generation != 0) record.progress.synced_us = record.progress.source_synced_us;
         record.progress.lag_us = record.progress.upstream_lag_us = 0;
         record.progress.is_upstream_unknown = false;

@@ -1,7 +1,8 @@
-// When a mirror's target is promoted, a note with the failover's times is stored in the table `ashlar-mirrors`. A later
-// mirror between the same two tables uses the note to tell copied writes from writes that only one table has had.
+// When a mirror's target is promoted in a failover, a promotion note with the times of the failover is stored in the
+// table `ashlar-mirrors`. A later mirror between the same two tables uses these times to tell which writes both tables
+// have, and which only one of them has.
 //
-// A note is stored as a mirror record for a table that does not exist, so that nodes and older mirrors ignore it.
+// A note has the form of a mirror record for a table that does not exist, so that nodes and older mirrors ignore it.
 #pragma once
 
 #include "mirror/record.h"
@@ -15,7 +16,8 @@ inline constexpr std::int64_t end_of_time_us = std::int64_t{1} << 52;
 std::string note_name(const std::string& table_id);
 /// Builds the note for a table that is being promoted, from the records of its mirrors. `records` must not be empty.
 Record promotion_note(std::vector<Record> records, const TableState& target);
-/// Whether the source of a new mirror was a copy of its target, directly or through other mirrors.
+/// Whether the new mirror `own` reverses an earlier one, as after a failover. This is the case if its source used to be
+/// a copy of its target, directly or through other mirrors.
 bool is_failback(const std::vector<Record>& source_records, const Record& own);
 /// Returns when the tables of a new mirror diverged, according to the latest note that either cluster has about them.
 std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own);

@@ -175,7 +175,8 @@ Result<Done> check_same_link(const std::vector<Record>& records, const Record& o
     for (const Record& record : records) {
         const bool is_same_target = record.target == own.target;
         if (is_same_target && (record.source == own.source || record.is_void(target))) continue;
-        // If this table has ever been promoted, ignore an outdated record left by an earlier table of the same name.
+        // The record belongs to an earlier table with the same name. Ignore it if the present table has been promoted
+        // since.
         if (!is_same_target && record.is_void(target) && target.term != 0) continue;
         const std::string name = escape(own.table);
         const std::string steps = target.is_target

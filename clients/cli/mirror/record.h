@@ -11,15 +11,16 @@ namespace ashlar::cli::mirror {
 /// How far a share (a token range) has been mirrored. If a share is split, each new share inherits this progress.
 struct Progress {
     std::optional<std::string> position;
-    std::int64_t started_us = 0;        ///< when the first snapshot began, by the target's clock
-    std::int64_t synced_us = 0;         ///< the last recovery point by the target's clock, or 0
+    std::int64_t started_us = 0;        ///< When the first snapshot began, by the target's clock.
+    std::int64_t synced_us = 0;         ///< The last recovery point by the target's clock, or 0.
     std::int64_t source_synced_us = 0;  ///< The last recovery point by the source's clock.
     std::int64_t lag_us = 0;            ///< The age of the recovery point when the record was stored.
     bool is_incomplete = false;         ///< The target may have lost data since the recovery point.
     bool needs_copy = false;            ///< A new snapshot is due once the feed has caught up.
     bool has_expiries = false;          ///< A value with a TTL has been seen.
-    bool may_replace = false;           ///< The first snapshot needs no audit, because of --force.
-    /// How often the source had recovered from a lost majority when the tables were last audited.
+    bool may_replace = false;  ///< Because of --force, the first snapshot may overwrite the target without an audit.
+    /// How many times the source's cluster had recovered from a lost majority of its nodes when the source was last
+    /// audited for lost data. A higher count at the source calls for a new audit.
     std::optional<std::int32_t> recoveries;
     std::int32_t lost_nodes = 0;  ///< How many nodes the target had lost (force-removed or replaced) when last read.
     bool is_forked = false;       ///< No snapshot has been completed since the failover (Record::fork).
@@ -27,22 +28,25 @@ struct Progress {
     bool awaits_recovery_point = false;  ///< The recovery point has not advanced since the last snapshot ended.
     std::vector<Witness> witnesses;
 
-    // In a chain of mirrors, the members above describe only this mirror. The following cover the chain (upstream.h).
-    std::optional<std::int32_t> upstream_term;  ///< The source's promotion term, if it is itself a mirror target.
-    std::int64_t upstream_lag_us = 0;           ///< The lag that the earlier mirrors of the chain add.
-    bool is_upstream_unknown = false;           ///< The chain has no recovery point.
-    /// The source's promotion term, set if the source takes no more writes: it was demoted and no mirror feeds it.
+    // If the source is itself the target of another mirror, the mirrors form a chain (see upstream.h). The members
+    // above describe only this mirror, and those below describe the earlier part of the chain.
+    /// If the source is itself a mirror target, its term, which is a number that changes with each promotion.
+    std::optional<std::int32_t> upstream_term;
+    std::int64_t upstream_lag_us = 0;  ///< The lag that the earlier mirrors of the chain add.
+    bool is_upstream_unknown = false;  ///< The lag of the earlier mirrors of the chain is not known.
+    /// Set if the source takes no more writes, because it was demoted and no mirror writes to it yet. The value is the
+    /// source's term at that time.
     std::optional<std::int32_t> closed_term;
 };
 
 /// A stop is a mirror's refusal to continue until an operator has decided about possible data loss.
 struct Stop {
-    std::string reason;            ///< empty if the mirror has not stopped
+    std::string reason;            ///< Empty if the mirror has not stopped.
     std::string id;                ///< The argument for --accept-loss, which is valid for one attempt.
     bool is_for_removals = false;  ///< The mirror stopped only because the source has removed keys.
     bool offers_merge = false;     ///< A second --copy-back would add the missing elements of sets and maps.
-    /// The loss that was reported to the operator, which is all that --accept-loss accepts: the number of keys for each
-    /// Difference, and how often the source had recovered from a lost majority.
+    /// The loss that was reported to the operator. --accept-loss accepts no more than this. `counts` has the number of
+    /// keys for each Difference, and `recoveries` says how often the source had recovered from a lost majority.
     std::vector<std::int64_t> counts;
     std::int32_t recoveries = 0;
 };
@@ -54,15 +58,15 @@ struct Record {
     /// Whether the target has been promoted since the record was written.
     bool is_void(const TableState& target_state) const { return target_state.is_reported && term != target_state.term; }
 
-    std::string table;  ///< the name of the target
+    std::string table;  ///< The name of the target.
     Share share;
     std::string source, target;         ///< Each combines the ID of a cluster with the ID of a table.
     std::vector<std::string> upstream;  ///< In a chain of mirrors, the tables that precede the source.
     std::int32_t term = 0;
     bool is_forced = false;    ///< The mirror began with --force. Shares that start later inherit this.
-    std::optional<Fork> fork;  ///< set if the mirror began after a failover between its tables
+    std::optional<Fork> fork;  ///< Set if the mirror began after a failover between its tables.
 
-    std::string holder;           ///< the process that has the lock, or empty
+    std::string holder;           ///< The process that has the lock, or empty.
     std::int64_t lease_ms = 0;    ///< The holder rewrites the record several times within this interval.
     std::int64_t generation = 0;  ///< Rises whenever a process takes a lock on the table. Version 0.11.0 leaves it 0.
     std::int64_t sequence = 0;    ///< Counts the writes of this record within one generation.

@@ -7,7 +7,7 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// How long to stay with a node that cannot read the change logs of all other nodes, before trying another one.
+/// If a node cannot read the change logs of all other nodes, the mirror switches to another node after this time.
 constexpr std::chrono::seconds lacking_node_patience(10);
 constexpr std::int64_t stalled_pause_ms = 50;
 /// How often a call that hits a rate limit is retried before the failure is reported.

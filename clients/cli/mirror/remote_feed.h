@@ -23,7 +23,8 @@ public:
 
 private:
     Result<thrift::ChangesResponse> ask(thrift::ChangesRequest request);
-    /// Switches to another node if this one cannot read enough change logs, because another may reach more of them.
+    /// Switches to another node if the current one cannot reach the change logs of enough nodes. Another node may be
+    /// able to reach more of them.
     Result<Done> judge_node(const thrift::ChangesResponse& page, bool has_moved);
 
     RemoteTable& source_;

@@ -163,15 +163,16 @@ Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::o
                                     const std::string& request_id) {
     WriteRules rules{name, options, request_id, kind == client::TableKind::serial, holds_crdts, entry_bytes_max_, 0};
     rules.options.__isset.mirror_term = false;
-    // --copy-back must not overwrite a concurrent write. In a last-write-wins table, that needs a conditional put.
+    // A write without a fence comes from --copy-back, which must not overwrite a concurrent write. In a last-write-wins
+    // table, only a conditional put ensures that.
     rules.is_conditional = !fence && kind == client::TableKind::latest_wins;
-    // In a promoted table, --copy-back replaces a CRDT atomically instead of removing and rebuilding it. An interrupted
-    // rebuild would leave a tombstone, which a failback would mistake for an application's removal.
+    // In a promoted table, --copy-back replaces a CRDT in one atomic write instead of removing it and writing it again.
+    // If it were interrupted after the removal, a later mirror would take the tombstone for an application's removal.
     if (is_promoted_) rules.replacement_bytes_max = entry_bytes_max_;
     if (fence) rules.options.__set_mirror_term(fence->term);
     if (fence && fence->until_us) {
         rules.options.__set_mirror_until_us(*fence->until_us);
-        // The nodes support the CRDT operation `replace`, because otherwise the table could not be a mirror target.
+        // The table is marked as a mirror target, so its nodes are new enough to replace a CRDT in a single operation.
         rules.replacement_bytes_max = std::min(frame_bytes_max_ / 2, whole_crdt_bytes_max);
     }
     return write_entries(session, rules, entries);
@@ -190,7 +191,8 @@ Result<std::vector<Entry>> RemoteRecords::read() {
     }
     std::optional<std::string> next;
     do {
-        // Take only the keys from the scan, because it may show values that were never committed.
+        // Use only the keys from the scan, and read the records separately. A scan of a serial table may show values
+        // that were never committed.
         auto page = table.list(prefix_, next);
         if (!page) return page.failure();
         for (std::span rest(page->keys); !rest.empty(); rest = rest.subspan(std::min(rest.size(), table.batch_max))) {

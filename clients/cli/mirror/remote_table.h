@@ -28,7 +28,7 @@ public:
     Session& session;
     thrift::RequestOptions options;
     std::string id;            ///< Combines the IDs of the cluster and the table, and so is globally unique.
-    std::string resolver_tag;  ///< equal for tables with the same conflict resolver
+    std::string resolver_tag;  ///< Equal for tables with the same conflict resolver.
     bool holds_crdts = true;   ///< If false, a CRDT is stored as its text.
 
 private:

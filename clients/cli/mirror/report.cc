@@ -14,11 +14,13 @@ namespace {
 
 using Phase = Status::Phase;
 
-/// A report shows a lag of 0 only if the target was up to date within the last 300 ms. The limit is 2 s if the mirror
-/// has only just learnt that it is up to date, because its requests may be slow.
+/// A report shows a lag of 0 only if the target was fully up to date at most `level_age_most` ago. The longer
+/// `new_level_age_most` applies to a status that has only just arrived, because the request that produced it may itself
+/// have been slow.
 constexpr std::chrono::milliseconds level_age_most(300), new_level_age_most(2000);
 
-/// Returns the time at which to measure the lag: now, or the recovery point if the target was just up to date.
+/// Returns the time at which the lag should be measured, which is normally now. If the target was fully up to date less
+/// than `age_most` ago, returns that time instead, so that the lag comes out as 0.
 Time moment_of(const Status& status, std::chrono::milliseconds age_most) {
     const Time now = client::Clock::now();
     const bool is_level = status.is_level && status.synced && status.problem().empty();

@@ -1,8 +1,8 @@
 // Reports a mirror's state and lag on standard output. It has its own thread, so that the reports continue while the
 // mirror waits for a node.
 //
-// A lag of 0 can be reported only for a moment at which the source had nothing to deliver. A report that is due
-// therefore waits briefly for such a moment, and otherwise shows the age of the recovery point.
+// The lag is known to be 0 only at a moment when the source's feed has just returned no changes. A report that is due
+// therefore waits briefly for such a moment. If none comes, it shows the age of the recovery point as the lag.
 #pragma once
 
 #include <condition_variable>

@@ -128,7 +128,8 @@ Result<bool> inspect_target(Remotes& remotes, Link& link) {
     return has_keys(link);
 }
 
-/// Returns when the tables diverged, or nothing if neither was ever promoted. Without a promotion note the times are 0.
+/// Returns the times at which the two tables diverged in a failover, or nothing if neither table was ever promoted. The
+/// times are 0 if no promotion note (see promotion.h) is found.
 Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record& own) {
     std::vector<Entry> notes;
     for (const Side side : {Side::source, Side::target}) {
@@ -150,8 +151,8 @@ Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record
     return out;
 }
 
-/// Like find_fork(), for a target that has not been demoted. Returns nothing unless the source may once have been a
-/// mirror of the target, which makes this a failback.
+/// Like find_fork(), but for a target that has not been demoted and so may still take writes. Returns nothing unless
+/// the source may once have been a mirror of the target, in which case this mirror reverses a failover.
 Result<std::optional<Fork>> find_undemoted_fork(Remotes& remotes, Link& link, const Record& own) {
     std::optional<Fork> out;
     if (remotes.may_read_source_records) {
@@ -217,11 +218,13 @@ Result<Done> set_up_comparison(Remotes& remotes, Link& link) {
 Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Link& link) {
     RemoteTable &target = remotes.target, &records_table = remotes.records.table;
     if (target.name == records_table.name) return misused("table " + target.name + " cannot be a mirror");
-    // Check the target first, so that a mirror left running after a failover reports the promotion, not a dead source.
+    // Check the target before the source. If a mirror is restarted after a failover, it should report that the target
+    // was promoted, not that the source is unreachable.
     auto done = reach_cluster(link, Side::target, target.session);
     if (done) done = identify_if_present(link, target);
     if (!done) return done.failure();
-    // Look for keys before reading the records. A mirror stores its record before any key, so no record is missed.
+    // Check whether the target has keys before reading the mirror records. A mirror stores its record before its first
+    // key, so if another mirror wrote those keys, the later read is sure to find its record.
     const auto is_filled = inspect_target(remotes, link);
     if (!is_filled) return is_filled.failure();
     // A source without a feed should be reported before anything is created at the target.
@@ -256,7 +259,8 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     own.upstream = *upstream;
     own.lease_ms = wanted.lease_ms;
     own.term = state.term;
-    // --force applies only when the table first becomes a target, because a supervisor repeats it at every restart.
+    // --force takes effect only when the table first becomes a mirror target. A process supervisor repeats the option
+    // at every restart, and it must not keep allowing the target to be overwritten.
     own.is_forced = wanted.force && is_new && !state.is_target;
     if (is_new && (state.is_target || (own.is_forced && !target.id.empty()))) {
         const auto fork = state.is_target ? find_fork(remotes, link, own) : find_undemoted_fork(remotes, link, own);

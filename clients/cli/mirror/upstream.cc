@@ -3,7 +3,8 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// How often to check for mirrors into the source. Ordinary tables are checked too, as 0.11.0 did not mark targets.
+/// How often to check whether other mirrors write to the source. The longer pause applies if the source seems to be an
+/// ordinary table. Such a table is still checked, because version 0.11.0 did not mark its targets.
 constexpr std::chrono::seconds chain_look_pause(1), origin_look_pause(30);
 
 }  // namespace
@@ -38,12 +39,14 @@ Result<Done> Upstream::apply_records(const Result<std::vector<Entry>>& entries) 
     if (!records && (state_.is_target || was_chained)) {
         point_ = may_pass(records.failure()) ? lock_.recovery_point() : std::nullopt;
     } else if (records && !records->empty()) {
-        // If a mirror into the source has only just appeared, the recovery point so far has ignored that mirror's lag.
+        // If a mirror into the source has only just been found, our recovery point does not include that mirror's lag,
+        // so mark it as unknown.
         if (!was_chained) lock_.doubt_upstream();
         own.progress.upstream_term = state_.term;
         point_ = point_in(std::move(*records));
     } else {
-        // A mirror target without records has either lost them, or has been demoted and has no mirror yet.
+        // No mirror records were found for the source. If it is still a mirror target and had records before, they have
+        // been lost and its recovery point is unknown. Otherwise no mirror writes to the source.
         point_ = state_.is_target && was_chained ? std::nullopt : std::optional(Time::max());
     }
     next_look_ = seen_ + (is_origin() && !state_.is_target ? origin_look_pause : chain_look_pause);
@@ -76,7 +79,8 @@ void Upstream::set_synced(Time time) {
     const bool was_origin = !progress.upstream_term && !progress.is_upstream_unknown && progress.upstream_lag_us == 0;
     const bool applies = is_current() && (time >= seen_ || (is_origin() && was_origin));
     if (applies && is_origin()) progress.upstream_term.reset();
-    // Until a demoted source has a mirror, it misses the promoted table's writes, so freeze the recovery point.
+    // A source that was demoted but has no mirror yet does not receive the writes of the promoted table. Our target
+    // does not receive them either, so keep its recovery point from advancing.
     const bool is_closed = is_current() && is_origin() && state_.is_target;
     const bool stays_closed = is_closed && progress.closed_term == state_.term && lock_.recovery_point();
     progress.closed_term = stays_closed || (is_closed && time >= seen_) ? std::optional(state_.term) : std::nullopt;

@@ -1,8 +1,9 @@
 // Limits the recovery point of a mirror whose source is itself the target of a mirror.
 //
-// In a chain from A through B to C, the table C has a write of A only if B had it before C read B's feed. The mirror
-// into C therefore reads B's recovery point from B's mirror records, and adopts it once C has caught up with B as of
-// that reading. It measures B's lag by B's own clock, so the clocks of the clusters need not agree.
+// Suppose that A is mirrored to B, and B to C. C has a write of A only if B had received it before C read B's feed. The
+// mirror into C therefore reads B's recovery point from B's mirror records. Once C has caught up with the state that B
+// had at the time of that read, B's recovery point becomes C's. B's lag is measured by B's own clock, so the clocks of
+// the clusters need not agree.
 #pragma once
 
 #include "mirror/lock.h"
@@ -23,7 +24,8 @@ public:
 private:
     Result<Done> apply_records(const Result<std::vector<Entry>>& entries);
     std::optional<Time> point_in(std::vector<Record> records);
-    /// Whether the last reading is still valid: the source was not promoted or demoted, and cannot have lost data.
+    /// Whether the source's mirror records, as last read, still apply. They do unless the source has since been
+    /// promoted or demoted, or may have lost data.
     bool is_current() const;
     bool is_origin() const { return point_ == Time::max(); }
 

@@ -40,7 +40,8 @@ bool has_gone_back(const Witness& witness, const Entry& now, client::TableKind k
     const auto was = opened_context(witness.context), is = opened_context(now.context);
     const bool has_expired = witness.expires_us != 0 && witness.expires_us - clock_tolerance_us <= clock_us;
     if (!was || !is || !has_history(now) || has_expired) return false;
-    // The same context without a value means that the value expired early: the source has lost a TTL extension.
+    // If the causal context is unchanged but the value is gone, the value has expired earlier than we recorded. The
+    // source must then have lost an extension of its TTL.
     if (now.context == witness.context) return now.values.empty() && witness.expires_us != 0;
     if (kind == client::TableKind::serial) return serial_time_in(is->causal) < serial_time_in(was->causal);
     if (was->stamp_us != 0) return is->stamp_us != 0 && is->stamp_us < was->stamp_us;

@@ -1,7 +1,8 @@
-// Detects that the source was reset to an earlier state, by remembering a few of the latest writes (witnesses).
+// Detects that the source was reset to an earlier state, for example by a restore from copies of its disks.
 //
-// After such a reset, an old tombstone or a value that expired early looks like a new removal. But the source has then
-// lost its latest writes too, and the causal contexts of their keys show that.
+// After such a reset, an old tombstone or a value that expired early looks like a new removal. The mirror therefore
+// remembers a few of the latest writes, called witnesses. A reset loses those writes too, and comparing the causal
+// contexts of their keys reveals that.
 #pragma once
 
 #include "mirror/ports.h"

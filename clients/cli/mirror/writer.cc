@@ -82,7 +82,8 @@ Result<std::optional<std::string>> Writer::apply_batch(std::span<Entry> changes,
     for (Task& task : tasks) open.push_back(&task);
     Result<Done> refusal = Done{};
     for (int round = 0; !open.empty(); ++round) {
-        // The replica that coordinates the next write may not have received the previous one yet.
+        // Pause before further rounds, because the replica that coordinates the next write may not have received our
+        // previous write yet.
         if (round > 2) link_.host.pause(std::int64_t{6} << round);
         if (auto compared = compare(open); !compared) return compared.failure();
         if (auto clocks = link_.check_clocks(); !clocks && depends_on_clocks) return clocks.failure();

@@ -21,8 +21,8 @@ public:
 
     Writer(Link& link, Lock& lock) : link_(link), lock_(lock) {}
 
-    /// Applies changes to distinct keys. An entry without values is a removal. If `removes` forbids one, this stops
-    /// before that key's batch and returns the key.
+    /// Applies changes, each to a different key. An entry without values is a removal. If `removes` forbids the removal
+    /// of a key, this returns that key without writing its batch or any later batch.
     Result<std::optional<std::string>> apply(std::vector<Entry> changes, Removes removes);
 
 private:

@@ -45,7 +45,8 @@ mode_t usual_mode() {
     return 0666 & ~mask;
 }
 
-/// Closes a descriptor. If `is_written` is false, errno keeps the reason for that earlier failure.
+/// Closes a descriptor, and returns whether both the write and the close succeeded. If the write had failed
+/// (`is_written` is false), its errno is preserved.
 bool close_after(int descriptor, bool is_written) {
     const int error = errno;
     const bool is_closed = ::close(descriptor) == 0;

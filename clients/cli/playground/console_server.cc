@@ -145,7 +145,8 @@ void PlaygroundSite::serve(const server::HttpRequest& request, const server::Htt
         return answer(hardened(200, std::string(file->bytes), file->type));
     if (request.path == "/api/v1/playground") return answer(playground(request.is_post, request.body));
     const std::string target = kit::text(request.path, request.query.empty() ? "" : "?", request.query);
-    // `reply` owns the connection, so it moves back to the server's thread instead of being copied.
+    // `reply` owns the connection, which only the server's thread may use. It is therefore moved back to that thread,
+    // so that no copy remains in the pool's thread.
     asio::post(relays_,
                [this, target, is_post = request.is_post, body = std::string(request.body), reply = answer]() mutable {
                    post([response = ask_nodes(target, is_post, body), send = std::move(reply)] { send(response); });

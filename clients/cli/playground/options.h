@@ -11,9 +11,10 @@
 namespace ashlar::cli {
 
 struct Playground {
-    int nodes = 3;             ///< Per data centre.
-    int waiting = 0;           ///< Spare nodes per data centre, which wait to be added.
-    bool any_waiting = false;  ///< Reuse a --keep directory with any number of spare nodes.
+    int nodes = 3;    ///< Per data centre.
+    int waiting = 0;  ///< Spare nodes per data centre, which wait to be added.
+    /// Accepts an existing --keep directory even if its number of spare nodes differs from `waiting`.
+    bool any_waiting = false;
     int datacentres = 1;
     int machines = 0;  ///< Machines per data centre, among which `nodes` are divided. 0 means one for each node.
     std::string keep;  ///< The directory to use and keep. If empty, a temporary one is used.

@@ -17,7 +17,7 @@ bool is_brief(const std::string& state) {
 
 autoscale::Wanted rules_of(const Layout& layout, bool acts) {
     autoscale::Wanted out;
-    // Both limits count machines, in each data centre.
+    // The autoscaler's minimum and maximum are numbers of machines per data centre, so convert from total nodes.
     const std::size_t each = static_cast<std::size_t>(layout.datacentres) * layout.together();
     out.most = static_cast<int>(layout.nodes.size() / each);
     out.dry_run = !acts;

@@ -22,7 +22,7 @@ constexpr double print_every_s = 5, count_every_s = 1;
 constexpr double check_patience_s = 10;
 /// The load rises for this long per spare node, so that the cluster grows step by step.
 constexpr double rise_each_s = 12;
-/// With at most this many spare nodes, the demo tells the user that it ends within three minutes
+/// If there are at most this many spare nodes, the playground announces that its run will end within three minutes
 /// (docs/internals/decisions/040-autoscale-keeps-no-state.md).
 constexpr int soon_shown_nodes = 3;
 
@@ -44,8 +44,9 @@ double rate_each(const Layout& layout) {
     return 2.0 * requests_each / static_cast<double>(replicas + replicas / 2 + 1);
 }
 
-/// Returns the lowest load, in units of one node's capacity. It is well below the capacity of the initial nodes,
-/// because the cluster shrinks only if they would be at most 80% loaded, and speculative reads can add a third.
+/// Returns the lowest load of the simulated applications, in units of one node's capacity. It must be well below the
+/// capacity of the initial nodes, or the cluster would not shrink back to them. Nodes are removed only if the remaining
+/// ones would be at most 80% loaded, and speculative reads can add a third to the load.
 double least_needed(const Layout& layout) {
     return static_cast<double>(layout.founders()) * (layout.founders() == layout.nodes.size() ? 0.3 : 0.5);
 }

@@ -133,7 +133,8 @@ private:
                 const thrift::CheckedMember* now = member_named(checked.members, was.name);
                 const bool restarted = now != nullptr && has_restarted(was, *now);
                 if (member_named(step.nodes, was.name) == nullptr) {
-                    // Note restarts outside this step, but only of healthy members; data on others may be missing.
+                    // This member was not meant to restart in this step, so a restart is an error. Trust the comparison
+                    // only if the member was healthy both times, because otherwise its details may be missing.
                     if (restarted && was.trouble.empty() && now->trouble.empty()) unexpected = was.name;
                 } else if (now == nullptr) {
                     missing = was.name + " is no longer a member";

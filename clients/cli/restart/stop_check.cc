@@ -23,7 +23,8 @@ std::string first_passing_reason(const thrift::CheckStopResponse& checked) {
     if (checked.__isset.passing_reasons) return checked.passing_reasons.empty() ? "" : checked.passing_reasons.front();
     if (checked.reasons.empty()) return {};
     if (!checked.lasting) return checked.reasons.front();
-    // Nodes before 0.12.0 do not say which of several reasons is lasting.
+    // At least one reason is permanent, but nodes before 0.12.0 do not say which. If there are several reasons, treat
+    // an unhealthy member as the transient one.
     for (const thrift::CheckedMember& member : checked.members)
         if (checked.reasons.size() > 1 && !member.trouble.empty()) return member.name + " " + member.trouble;
     return {};

@@ -26,7 +26,8 @@ Result<kit::SettingTexts> texts_in(const boost::json::object& from, const kit::S
     for (const kit::Setting<Owner>& row : rows) {
         json::object usual;
         add_setting(usual, row, Owner{});
-        // If a setting has two members, such as replicas and per_datacentre, the second one wins unless it is empty.
+        // A setting may be stored as two JSON members, such as replicas and per_datacentre. The second member then
+        // takes precedence, unless it is empty.
         for (const auto& [name, kind] : usual) {
             const json::value* value = from.if_contains(name);
             if (value == nullptr) continue;

@@ -21,7 +21,8 @@ json::object exported(const kit::TableSettings& table) {
     return out;
 }
 
-/// Returns the newer settings with their defaults. An export omits these, so that older releases can import it.
+/// Returns the default values of the settings that later releases have added. An export omits such a setting while it
+/// has its default value, so that older releases can import the file.
 json::object unwritten() {
     json::object out{{"per_datacentre", json::object()}};
     for (const auto& row : kit::table_settings)
@@ -39,7 +40,7 @@ Result<thrift::DescribeTablesResponse> describe_one(Session& session, const std:
         if (out) out->tables.clear();
     }
     if (!out || out->__isset.node) return out;
-    // Older nodes report their ID only in their status, which needs no permission there.
+    // Older nodes report their ID only in their status. On those nodes, reading the status requires no permission.
     const auto status = session.admin.ask(Repeat::elsewhere, &Admin::status);
     if (!status) return status.failure();
     out->node = status->node;

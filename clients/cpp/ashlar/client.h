@@ -152,8 +152,9 @@ struct ChangesOptions {
     std::stop_token stop = {};              ///< Ends the feed, also while it waits.
 };
 
-/// An input iterator that is also its own range. It fetches its items as it advances, the first one on construction.
-/// All copies share one position. After a loop has ended early, another loop continues with the next item.
+/// The items of a scan, a watch or a change feed, for use in a range-based for loop. The object is both the range and
+/// its input iterator. It fetches the first item when it is constructed, and each further item as it advances. All
+/// copies share one position, so if a loop ends early, another loop continues with the next item.
 template <class Item>
 class Stream {
 public:
@@ -208,7 +209,8 @@ public:
     Entry get(const std::string& key, Ttl touch = {}) const;
     /// Replaces the current value.
     void put(const std::string& key, const std::string& value, Ttl ttl = {}) const;
-    /// Replaces exactly the versions that were read. A serial table rejects this if the key has changed.
+    /// Stores `entry.value` in place of the versions that were read. A serial table rejects this if the key has changed
+    /// since the read.
     void save(Entry& entry, Ttl ttl = {}) const;
     /// Saves only if the key has not changed since the read. This is atomic only in a serial table.
     [[nodiscard]] bool save_if_unchanged(Entry& entry, Ttl ttl = {}) const;
@@ -216,7 +218,8 @@ public:
     /// `change` may use the store. The time that it takes counts towards the timeout.
     Entry update(const std::string& key, const std::function<std::string(std::optional<std::string>)>& change,
                  Ttl ttl = {}) const;
-    /// Removes the current value, or exactly the versions that were read. Returns whether there was one to remove.
+    /// Given a key, removes its current value. Given an entry, removes only the versions that were read. Returns
+    /// whether there was a value to remove.
     bool remove(const std::string& key) const;
     bool remove(Entry& entry) const;
 
@@ -226,11 +229,14 @@ public:
     std::size_t remove_many(const std::vector<std::string>& keys) const;
     Scan scan(const KeyRange& range = {}, const ScanOptions& options = {}) const;
 
-    /// The next three calls each open a connection of their own, and retry without limit while nodes are unavailable.
-    /// Siblings that the table cannot merge are not thrown: such an entry has `exists` and `versions`, but no `value`.
-    /// A watch yields the present state of the key, and then each state that differs, until a stop is requested.
+    /// Watches a key. The stream yields the key's present state and then each new state, until a stop is requested.
+    ///
+    /// watch(), watch_group() and changes() each open a connection of their own, and retry without limit while nodes
+    /// are unavailable. They never throw Siblings: if the table cannot merge a key's siblings, the entry has `exists`
+    /// and `versions` set, but no `value`.
     Stream<Entry> watch(const std::string& key, std::stop_token stop = {}) const;
-    /// Watches the keys with this prefix in one key group. Yields them all first, and then those changed or removed.
+    /// Watches the keys that have this prefix, which must lie within one key group. The first item lists all of these
+    /// keys, and each later item lists the keys that were changed or removed.
     Stream<std::vector<Entry>> watch_group(const std::string& prefix, std::stop_token stop = {}) const;
     /// Follows the table's change feed, which `ashlar table alter TABLE --changes 24h` switches on.
     Stream<Change> changes(const ChangesOptions& options = {}) const;

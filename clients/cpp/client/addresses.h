@@ -8,7 +8,8 @@ namespace ashlar::client {
 /// The distinct IP addresses of a host, in the resolver's order. Throws a Fault if there are none.
 std::vector<std::string> resolve(const std::string& host);
 
-/// Makes each address a node of its own, except that one IPv4 address and one IPv6 address are taken for a single node.
+/// Returns the nodes behind a host name that resolved to `addresses`. Each address is normally a separate node. If
+/// there is exactly one IPv4 and one IPv6 address, both are assumed to belong to the same node.
 std::vector<Endpoint> nodes_at(const Endpoint& named, const std::vector<std::string>& addresses);
 
 /// For requests that go to every node: replaces each name that has several addresses with one endpoint per address. A

@@ -34,8 +34,8 @@ public:
         }
     }
 
-    /// Requests the `open` items until each has succeeded or has failed for good. `ask` returns the response for some
-    /// of them, and `on_item` receives each item that succeeded.
+    /// Sends requests for the items whose indexes are in `open`, and retries until each item has succeeded or has
+    /// failed permanently. `ask` sends one request for the remaining items, and `on_item` is called for each success.
     template <class Ask, class ItemHandler>
     void send(Indexes open, Resend resend, Ask ask, ItemHandler on_item) {
         thrift::RequestOptions options;
@@ -125,8 +125,8 @@ private:
     bool is_in_doubt_ = false;      ///< An item that failed permanently may have been written.
 };
 
-/// Reads the causal contexts for removing these keys. A key is left out, and must be removed without a context, if the
-/// table is serial, the user may not read it, or the read was rejected.
+/// Reads the causal contexts with which these keys should be removed. The result omits a key if the table is serial,
+/// the user may not read the table, or the read was rejected. Such a key must be removed without a context.
 std::map<std::string, Entry> read_to_remove(const Table& table, const std::vector<std::string>& keys) {
     std::map<std::string, Entry> out;
     Call call(table);
@@ -168,7 +168,7 @@ void Table::put_many(const std::map<std::string, std::string>& items, Ttl ttl) c
     Call call(*this);
     Batch batch(call, keys);
     const auto write_part = [&](Indexes part) {
-        // As in put(), the contexts of a read make the writes safe to retry.
+        // Read the keys first, as put() does. A write that carries a causal context is safe to retry.
         std::map<std::size_t, std::string> contexts;
         const auto keep = [&](std::size_t i, thrift::MultiGetItem& item) { contexts[i] = std::move(item.context); };
         const bool has_contexts = call.read_if_allowed([&] {

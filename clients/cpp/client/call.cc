@@ -28,8 +28,9 @@ Pool::State& Pool::state() {
     auto fresh = std::make_unique<State>();
     fresh->process = ::getpid();
     if (!state_.compare_exchange_strong(old, fresh.get())) return *old;
-    // In a forked child, leak the parent's state, which may be inconsistent. Close the inherited idle connections only
-    // if no thread held the mutex at the fork.
+    // If there was an old state, this process is a forked child and the state is its parent's. Leak that state, because
+    // another thread may have been changing it during the fork. Its idle connections are safe to close only if no
+    // thread held the mutex.
     if (old != nullptr && old->mutex.try_lock()) old->idle.clear();
     return *fresh.release();
 }
@@ -105,9 +106,11 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
         channel_.ask(is_read ? Repeat::elsewhere : Repeat::never, once,
                      [&](const Fault& fault) { return go_on(fault, retries); });
     } catch (const Fault& fault) {
-        // Every node might reject this request, so an error reply does not change the node that later calls try first.
+        // Later calls should start at another node only if this one did not answer. An error reply is no reason to
+        // switch, because every node might reject this request.
         if (!fault.is_unanswered()) moves_store_ = false;
-        // After a denied write, stop skipping reads: the user may be granted read and write permission together.
+        // Writes skip their preceding read for a while after a read was denied. If the write is denied as well, try
+        // reading again next time, because the user may soon be granted both permissions together.
         if (!is_read && fault.refusal.error_code == api.ERROR_NOT_AUTHORIZED) publish({facts.kind, {}});
         raise(fault, retries.doubt.has_value(), options.request_id);
     }
@@ -116,7 +119,8 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
 }
 
 bool Call::go_on(const Fault& fault, Retries& retries) {
-    // A rate limit applies on every node, so a limited call retries here first, and does not use up the retry budget.
+    // A table's rate limit applies on every node, so a rate-limited call is first retried on the same node. Such a
+    // retry is not charged to the store's retry budget.
     const bool is_limited = fault.refusal.error_code == api.ERROR_OVERLOADED && fault.refusal.retry_after_ms > 0;
     if (!is_limited && pool.budget < 10) backoff.attempts = 0;
     if (!retries.go_on(fault, backoff)) return false;

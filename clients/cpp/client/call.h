@@ -19,16 +19,18 @@ class Pool {
 public:
     struct TableFacts {
         TableKind kind = TableKind::unknown;
-        Clock::time_point unreadable_until;  ///< Until then, writes do not read first, as a read was denied.
+        /// After a read was denied, writes skip their preceding read until this time.
+        Clock::time_point unreadable_until;
     };
-    /// The part that a forked child replaces, because another thread of the parent may have been using it.
+    /// The pool's connections and cached facts. A forked child starts with a new State, because another thread of the
+    /// parent may have been changing the old one during the fork.
     struct State {
         int process = 0;
         std::mutex mutex;
-        std::list<std::condition_variable> queue;  ///< the calls that wait for a connection, oldest first
+        std::list<std::condition_variable> queue;  ///< The calls that wait for a connection, oldest first.
         std::vector<Channel> idle;
         std::size_t busy = 0;
-        Channel::Place node;  ///< the node that calls try first
+        Channel::Place node;  ///< The node that calls try first.
         std::map<std::string, TableFacts> tables;
     };
 
@@ -96,7 +98,7 @@ public:
     const std::string& table;
     Pool::TableFacts facts;
     Backoff backoff;
-    bool was_resent = false;  ///< an earlier attempt of the last request may have been applied
+    bool was_resent = false;  ///< An earlier attempt of the last request may have been applied.
 
 private:
     void acquire();
@@ -104,7 +106,7 @@ private:
     void publish(Pool::TableFacts learnt);
 
     const TableOptions& options_;
-    Pool::State* lender_ = nullptr;  ///< null while the call has no connection
+    Pool::State* lender_ = nullptr;  ///< Null while the call has no connection.
     Channel channel_;
     Channel::Place first_node_;
     bool moves_store_ = true;  ///< Whether later calls should start at the node that this call used last.

@@ -61,7 +61,8 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
             if (attempt(wire) == 0) throw Fault(Fault::Kind::empty, "the response is empty");
             if (wire->received != received) losses_ = 0;
         });
-        // After a failure, an outstanding response would be mistaken for that of the next call.
+        // After a failure, keep the connection only if no response is outstanding on it. The next call would otherwise
+        // mistake that response for its own.
         const bool is_in_step =
             wire->sent == wire->received || (fault && fault->kind == Fault::Kind::refused && repeat == Repeat::answer);
         if (!fault || is_in_step) wire_ = std::move(wire);
@@ -114,7 +115,8 @@ void Channel::resolve_host() {
     std::vector<Endpoint>& nodes = nodes_[at_.endpoint];
     const std::vector<Endpoint> known = std::exchange(nodes, {});
     nodes = named.shares_host ? std::vector{named} : nodes_at(named, resolve(named.host));
-    // Keep the known order, because name servers rotate their answers and failover could then skip a node for ever.
+    // Keep the nodes in the order that we already know. Name servers rotate their answers, and if the order changed
+    // with every lookup, failover might never reach some node.
     std::ranges::stable_sort(nodes, {}, [&](const Endpoint& one) { return std::ranges::find(known, one); });
     if (std::ranges::count(nodes, at_.address, &Endpoint::own_address) == 0) at_.address = nodes.front().own_address();
 }

@@ -10,11 +10,11 @@
 
 namespace ashlar::client {
 
-/// When a call moves on to the next node. It always does if it cannot connect.
+/// Says after which failures a call is sent to the next node. Failing to connect always leads to the next node.
 enum class Repeat : std::uint8_t {
-    never,      ///< Only if this node refused the request without applying it.
-    elsewhere,  ///< Also if the connection broke, which is safe for reads.
-    answer      ///< Not at all, because the call only reads the response to a pipelined request.
+    never,      ///< Only if the node refused the request without applying it.
+    elsewhere,  ///< Also if the connection broke. This is safe for reads.
+    answer      ///< Never, because the call only reads the response to an earlier, pipelined request.
 };
 
 class Channel {
@@ -27,12 +27,12 @@ public:
     /// Identifies a node for all channels with the same endpoints, even if they resolved its host in a different order.
     struct Place {
         std::size_t endpoint = 0;
-        std::string address = {};  ///< empty for any node of the endpoint
+        std::string address = {};  ///< Empty for any node of the endpoint.
         bool operator==(const Place&) const = default;
     };
 
-    /// Runs `attempt` on one node after another, as far as `repeat` allows. If that fails, it begins another round
-    /// for as long as `go_on` agrees, and then throws the last Fault.
+    /// Runs `attempt`, and fails over to the other nodes as far as `repeat` allows. If the call still fails, `go_on`
+    /// decides whether to start over. Once `go_on` returns false, the last Fault is thrown.
     void ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on = {});
     /// Makes this node the next to be tried, and closes a connection to any other.
     void turn_to(const Place& place);
@@ -45,13 +45,15 @@ public:
     const std::map<std::string, std::string>& passed_over() const { return passed_over_; }
 
     std::vector<Endpoint> endpoints;
-    std::shared_ptr<const TlsKeys> keys;  ///< null for plaintext
+    std::shared_ptr<const TlsKeys> keys;  ///< Null for plaintext.
     /// An optional handshake on each new connection, which ensures that no write is sent to a node that hangs. It
     /// returns false if the node has not joined a cluster; such a node is used only as a last resort.
     std::function<bool(const std::shared_ptr<Wire>&)> greet;
     bool greets_only_node = true;  ///< Whether `greet` is called even if there is only one node.
-    Socket::Timeout timeout;       ///< with `greet`, its `connect_ms` also limits the TLS handshake and the greeting
-    /// A further limit on `timeout.connect_ms`, which applies if there is another node to turn to.
+    /// If `greet` is set, `connect_ms` also limits the TLS handshake and the call of `greet`.
+    Socket::Timeout timeout;
+    /// A shorter connect timeout, which applies instead of `timeout.connect_ms` if there is another node to fail over
+    /// to.
     std::int64_t hasty_connect_ms = std::numeric_limits<std::int64_t>::max();
 
 private:
@@ -67,7 +69,7 @@ private:
     Place at_;
     /// For each endpoint, the nodes that its host last resolved to.
     std::map<std::size_t, std::vector<Endpoint>> nodes_;
-    int losses_ = 0;  ///< connections that have broken since the last complete response
+    int losses_ = 0;  ///< Connections that have broken since the last complete response.
     std::shared_ptr<Wire> wire_;
     std::map<std::string, std::string> passed_over_;
 };

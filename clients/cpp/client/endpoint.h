@@ -13,7 +13,7 @@ namespace ashlar::client {
 struct Endpoint {
     std::string host;
     std::uint16_t port = 0;
-    std::vector<std::string> addresses = {};  ///< empty until the host has been resolved (see addresses.h)
+    std::vector<std::string> addresses = {};  ///< Empty until the host has been resolved (see addresses.h).
     bool shares_host = false;                 ///< The host has several nodes, and `addresses` has only this node's.
 
     bool operator==(const Endpoint&) const = default;

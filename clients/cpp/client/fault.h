@@ -23,14 +23,14 @@ inline bool is_disk_error(std::int32_t code) {
 
 struct Fault : std::runtime_error {
     enum class Kind : std::uint8_t {
-        refused,       ///< the node answered with `refusal`
-        unknown_call,  ///< the node does not have this call
-        failed,        ///< the node's Thrift layer reported an error
-        empty,         ///< the response has no status
-        unreachable,   ///< nothing was sent; this and the following kinds leave no connection
+        refused,       ///< The node answered with `refusal`.
+        unknown_call,  ///< The node does not have this call.
+        failed,        ///< The node's Thrift layer reported an error.
+        empty,         ///< The response has no status.
+        unreachable,   ///< Nothing was sent. After this kind and those below it, there is no open connection.
         timed_out,
         lost,
-        garbled,  ///< the response is not in Ashlar's protocol, or belongs to another call
+        garbled,  ///< The response is not in Ashlar's protocol, or belongs to another call.
     };
 
     Fault(Kind why, const std::string& text) : runtime_error(text), kind(why) {}

@@ -3,7 +3,7 @@
 namespace ashlar::client {
 namespace {
 
-/// How long to stay with a node that cannot read the change logs of all other nodes, before trying another one.
+/// If a node cannot read the change logs of all other nodes, the reader switches to another node after this time.
 constexpr std::chrono::seconds lacking_patience{10};
 
 }  // namespace
@@ -22,7 +22,8 @@ FeedReader::FeedReader(PatientChannel channel, const std::string& table, const C
 
 std::optional<thrift::ChangesResponse> FeedReader::next(std::int32_t wait_ms) {
     if (is_stalled_) channel_.pause(50);
-    // Never long-poll without a position: a retry of that call would start later in the feed and miss changes.
+    // Do not long-poll before we have a position. Such a call starts at the feed's current end, so if it failed after a
+    // long wait, its retry would miss the changes made in between.
     request_.wait_ms = request_.__isset.position ? wait_ms : 0;
     std::optional<thrift::ChangesResponse> page;
     try {

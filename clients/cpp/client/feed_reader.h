@@ -21,7 +21,7 @@ private:
 
     PatientChannel channel_;
     thrift::ChangesRequest request_;
-    bool is_stalled_ = false;  ///< the last page brought nothing although the feed has not caught up
+    bool is_stalled_ = false;  ///< The last page was empty although the feed has not caught up.
     /// Since when this node has been unable to read all other nodes' change logs.
     std::optional<Clock::time_point> lacking_since_;
 };

@@ -21,7 +21,7 @@ public:
     }
 
     bool has_more() const { return has_more_; }
-    /// Takes the response to `request`, removes the entries outside the range, and prepares the next request.
+    /// Processes the response to `request`: removes the entries outside the range, and prepares the next request.
     Result<void> advance(thrift::ScanResponse& page) {
         // Nodes before API version 7 ignore the bounds.
         std::erase_if(page.entries, [this](const thrift::ScanEntry& entry) {
@@ -41,7 +41,7 @@ public:
 private:
     std::int32_t page_limit() const { return static_cast<std::int32_t>(std::min<std::uint64_t>(left_, 1000)); }
 
-    std::uint64_t left_;  ///< the number of entries still wanted, or 0 if there is no limit
+    std::uint64_t left_;  ///< The number of entries still wanted, or 0 if there is no limit.
     bool has_more_ = true;
 };
 

@@ -31,7 +31,8 @@ std::string new_request_id() {
 
 bool Backoff::wait(std::int64_t not_before_ms) {
     using std::chrono::milliseconds;
-    // Use up one attempt, unless the node has asked for a long delay, as it does under a low rate limit.
+    // Count this attempt against the limit, unless the node has asked for a long delay. That happens under a low rate
+    // limit, and then only the deadline ends the retries.
     if (not_before_ms <= pause_max_ms && --attempts <= 0) return false;
     const auto now = Clock::now();
     const auto jittered = milliseconds(pause_ms * static_cast<std::int64_t>(50 + random_number() % 101) / 100);
@@ -60,7 +61,8 @@ bool Retries::go_on(const Fault& fault, Backoff& backoff) {
         if (doubt && !kind) kind = look_up();
     } while (doubt && !kind);
     if (doubt) options.__set_repeated(true);
-    // If no attempt was applied, use a new request ID, because a serial table rejects old IDs for a busy key.
+    // A serial table rejects an old request ID if the key is being written frequently. No attempt has been applied, so
+    // it is safe to switch to a new ID.
     if (!doubt && kind == TableKind::serial && options.__isset.request_id) options.request_id = new_request_id();
     return !doubt || may_resend();
 }

@@ -25,7 +25,7 @@ struct Backoff {
 
 enum class TableKind : std::uint8_t { unknown, keeps_siblings, latest_wins, serial };
 
-/// In which tables a request that may have arrived can be sent again with the same request ID.
+/// Says in which kinds of table a request may be resent, with the same request ID, if it may already have been applied.
 enum class Resend : std::uint8_t {
     never,               ///< A CRDT operation, which another node would apply a second time.
     if_serial,           ///< An overwrite, whose second attempt could undo another client's write.
@@ -44,7 +44,7 @@ struct Retries {
     std::optional<TableKind> kind = {};
     /// Looks up `kind` when it is needed but not set. Returns nothing if the lookup should be repeated.
     std::function<std::optional<TableKind>()> look_up = {};
-    std::optional<Fault> doubt = {};  ///< the first failure after which a write may have been applied
+    std::optional<Fault> doubt = {};  ///< The first failure after which a write may have been applied.
 };
 
 }  // namespace ashlar::client

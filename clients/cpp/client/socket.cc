@@ -16,7 +16,8 @@
 
 namespace ashlar::client {
 
-// The constructor delegates so that the destructor closes the descriptor if it throws.
+// This constructor delegates to another one, so that the destructor runs and closes the descriptor if connecting
+// throws.
 Socket::Socket(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, Timeout limit) : Socket() {
     timeout = limit.for_connecting();
     connect(to);
@@ -28,7 +29,8 @@ Socket::Socket(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, T
 }
 
 Socket::~Socket() {
-    // A forked child may have closed this descriptor and reused its number, so it must still be the same socket.
+    // A forked child may have closed this descriptor and reused its number for another file. In a child, close the
+    // descriptor only if it still refers to our socket.
     if (descriptor_ >= 0 && (!is_inherited() || (identity_ && identity_ == identity_of(descriptor_))))
         ::close(descriptor_);
 }

@@ -22,7 +22,7 @@ public:
     struct Timeout {
         std::int64_t silence_ms = 0;
         Clock::time_point deadline = Clock::time_point::max();
-        std::int64_t connect_ms = silence_ms;  ///< replaces `silence_ms` while the TCP connection is being established
+        std::int64_t connect_ms = silence_ms;  ///< Replaces `silence_ms` while the TCP connection is being established.
         /// If set, a wait calls this ten times a second, and times out when it returns true.
         const std::function<bool()>* is_cancelled = nullptr;
 

@@ -53,7 +53,8 @@ std::optional<std::vector<Entry>> next_entries(Watcher& watcher, const std::stri
     return out;
 }
 
-/// Only the last event of a page carries the page's position, so that resuming at any event skips nothing.
+/// Converts a page of the feed into events. Only the last event carries the page's new position, and the others carry
+/// the position `before` the page. Resuming from any event's position therefore skips nothing.
 std::deque<Change> events_of(thrift::ChangesResponse& page, const std::optional<std::string>& before,
                              const std::string& origin) {
     std::deque<Change> out;

@@ -13,7 +13,8 @@ void check_origin(const Call& call, const Entry& entry) {
                        "' of this store: use put() to copy a value");
 }
 
-/// Throws unless the table is serial. An older node would ignore `only_serial`, and could let two clients succeed.
+/// Throws unless the table is serial. The client must check this itself: an older node ignores the request field
+/// `only_serial`, and in an ordinary table two competing clients could both succeed.
 void require_serial(Call& call, const std::string& key) {
     if (call.facts.kind != TableKind::serial) call.read(key, true);
     if (call.facts.kind != TableKind::serial)
@@ -63,7 +64,8 @@ bool put_if_unchanged(Call& call, Entry& entry, Ttl ttl) {
     if (is_serial) request.__set_only_serial(true);
     const auto answer = send_entry(call, &Client::put_if, request, entry, ttl);
     if (answer.stored) mark_saved(entry, answer.context, ttl);
-    // A retry may have conflicted with its own first attempt. Only a serial table can tell, so report it as unknown.
+    // The condition failed on a retry, perhaps only because the first attempt had been applied. Only a serial table can
+    // recognise that case, so in other tables the outcome is unknown.
     if (!answer.stored && call.was_resent && !is_serial)
         call.raise(Fault(Fault::Kind::lost, "the first response was lost, and the key has changed since"), true);
     return answer.stored;
@@ -78,8 +80,9 @@ bool put_entry(Call& call, Entry& entry, Ttl ttl) {
     return true;
 }
 
-/// Reads the causal context that makes a put or a remove safe to retry. Returns nothing if the write must go without
-/// one, because the user may not read, or because the table is serial and would treat a context as a condition.
+/// Reads the key's causal context, which makes a following put or remove safe to retry. Returns nothing if the write
+/// must be sent without a context. That is the case if the user may not read the table, or if the table is serial and
+/// would treat the context as a compare-and-set condition.
 std::optional<Entry> read_to_replace(Call& call, const std::string& key) {
     std::optional<Entry> out;
     if (call.facts.kind != TableKind::serial) call.read_if_allowed([&] { out = call.read(key, true); });
@@ -180,7 +183,7 @@ bool Table::remove(Entry& entry) const {
 Scan Table::scan(const KeyRange& range, const ScanOptions& options) const {
     struct Position {
         Pages pages;
-        std::vector<Entry> entries;  ///< the rest of the current page, in reverse order
+        std::vector<Entry> entries;  ///< The rest of the current page, in reverse order.
     };
     auto at = std::make_shared<Position>(Position{{name_, range, options}, {}});
     return Scan([table = *this, at, keys_only = options.keys_only]() -> std::optional<Entry> {

@@ -22,8 +22,9 @@ public:
     /// Reads a directory from `ashlar cert client`, a directory with tls.key, tls.crt and ca.crt, or a node's bundle.
     /// `option` is how messages refer to the setting that named the path.
     static Result<std::shared_ptr<const TlsKeys>> read(const std::string& path, const std::string& option);
-    /// With `is_for_own_node`, the files are those of a node, and only that node is accepted as the peer. It is then
-    /// recognised by the names in its certificate, at any address and even after the certificate has expired.
+    /// Loads the given files. Set `is_for_own_node` if they are a node's own files and the connection goes to that same
+    /// node. The peer is then accepted only if its certificate has that node's names, but its address and the
+    /// certificate's expiry are not checked.
     static Result<std::shared_ptr<const TlsKeys>> make(const KeyPaths& paths, const std::string& option,
                                                        bool is_for_own_node);
     /// Reads the value of ASHLAR_TLS_BUNDLE.
@@ -37,7 +38,7 @@ public:
     bool is_own_node(const host::Certificate& shown) const;
 
 private:
-    std::optional<KeyPaths> paths_;  ///< empty if the keys did not come from files
+    std::optional<KeyPaths> paths_;  ///< Empty if the keys did not come from files.
     std::string option_;
     std::shared_ptr<SSL_CTX> context_;
     std::optional<host::Certificate> own_node_;

@@ -78,7 +78,8 @@ bool Watcher::wait() {
     }
 }
 
-/// Returns the time until a watched value expires, if within one long poll. Nodes do not report expiry as a write.
+/// Returns the time until the next watched value expires, or nothing if none expires during the next long poll. The
+/// watcher must wake up by itself at that time, because nodes do not report an expiry as a write.
 std::optional<std::int32_t> Watcher::ms_until_expiry() const {
     if (!known_) return std::nullopt;
     const auto now = std::chrono::time_point_cast<std::chrono::milliseconds>(std::chrono::system_clock::now());
@@ -86,8 +87,9 @@ std::optional<std::int32_t> Watcher::ms_until_expiry() const {
     for (const auto& known : *known_) {
         for (const thrift::VersionValue& version : known.second.values) {
             if (!version.__isset.expires_us) continue;
-            // The local clock may be wrong. If it is slow, counting from the write time limits the wait to the TTL. If
-            // it is fast, the value seems overdue, and is polled at intervals that grow to one second.
+            // The local clock may be wrong. If it is behind, count from the value's write time, so that the wait never
+            // exceeds the TTL. If it is ahead, the value seems overdue, and is polled at intervals that grow to one
+            // second.
             const std::int64_t from_ms = std::max(now.time_since_epoch().count(), version.written_us / 1000);
             const std::int64_t left_ms = version.expires_us / 1000 + 1 - from_ms;
             least_ms = std::min(least_ms, left_ms > 0 ? left_ms : std::clamp<std::int64_t>(-left_ms, 20, 1000));

@@ -9,7 +9,7 @@ class Watcher {
 public:
     struct Subject {
         std::string table;
-        std::string key;  ///< for a group, a prefix within it
+        std::string key;  ///< For a group, a prefix within it.
         bool is_group = false;
         thrift::RequestOptions options = {};  ///< The options for the reads.
     };
