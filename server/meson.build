@@ -46,7 +46,7 @@ server_library = static_library('ashlar-server',
   'offline/reading_plan.cc', 'offline/ring_simulator.cc', 'offline/setup_json.cc', 'status/cluster_health.cc', 'status/machine_health.cc',
   'status/node_info.cc', 'systemd/service_manager.cc', 'systemd/service_report.cc', 'systemd/start_progress.cc',
   'admin_api/slow_requests.cc', 'console/slow_json.cc', 'offline/convert_command.cc', 'offline/engine_conversion.cc', 'offline/entry_copy.cc',
-  'tokens/token_authenticator.cc',
+  'tokens/expiry_warnings.cc', 'tokens/token_authenticator.cc',
   cpp_args: program_args, dependencies: server_needs)
 server = declare_dependency(link_with: server_library, dependencies: server_needs)
 subdir('main')

@@ -1,8 +1,10 @@
 // The admin methods for cluster settings and users: set_cluster, describe_cluster, history and unnamed_uses.
+#include "host/os/clocks.h"
 #include "kit/quoted_name.h"
 #include "kit/setting_text.h"
 #include "server/admin_api/confirmation.h"
 #include "server/admin_api/method_kinds.h"
+#include "server/tokens/token_entry.h"
 #include "setting_facts.h"
 
 namespace ashlar::server {
@@ -11,6 +13,9 @@ namespace {
 Result<port::AdminCall> set_cluster_call(const thrift::SetClusterRequest& asked) {
     port::AlterCluster out{texts_of(asked.settings), {}, asked.anyway};
     for (const thrift::TableSettings& table : asked.tables) out.tables[table.name] = texts_of(table.settings);
+    // Check this before the call reaches the audit log, so that a secret that was sent by mistake is not logged.
+    if (const auto tokens = out.settings.find("tokens"); tokens != out.settings.end())
+        if (auto good = check_token_edit(tokens->second); !good) return good.error();
     return port::AdminCall(std::move(out));
 }
 
@@ -22,6 +27,7 @@ void fill_cluster_changed(const port::ClusterChanged& changed, thrift::ClusterRe
 Result<void> fill_cluster_settings(const Asking& asking, const thrift::DescribeClusterRequest&,
                                    thrift::ClusterResponse& answer) {
     answer.settings = facts_of(kit::texts_of(kit::cluster_settings, asking.node.state().agreed.settings));
+    answer.__set_clock_us(host::wall_now().us);
     return {};
 }
 

@@ -10,9 +10,11 @@ namespace ashlar::server {
 boost::json::object rights_json(const ledger::Agreed& state, const port::User& you) {
     namespace json = boost::json;
     json::object cluster;
-    for (const auto& row : kit::cluster_settings)
+    for (const auto& row : kit::cluster_settings) {
+        if (row.use == kit::Use::managed) continue;
         kit::json_of(row, state.settings,
                      [&](const std::string& name, const auto& value) { json::value_from(value).swap(cluster[name]); });
+    }
     json::array tables, history;
     for (const port::Table& table : state.tables)
         tables.push_back({{"name", table.name},

@@ -211,6 +211,17 @@ void write_security(const SecurityStatus& security, MetricText& out) {
             .value(Duration{security.certificate_ends.us});
 }
 
+void write_tokens(const std::vector<TokenUse>& uses, MetricText& out) {
+    if (uses.empty()) return;
+    const auto labels = [](const TokenUse& use) {
+        return label_text({{"id", use.token.id()}, {"user", use.token.user}});
+    };
+    out.metric("ashlar_token_requests_total", "HTTP API requests that were authenticated with a token.");
+    for (const TokenUse& use : uses) out.value(use.requests, labels(use));
+    out.metric("ashlar_token_expiry_timestamp_seconds", "Expiry of a token, as a Unix timestamp.");
+    for (const TokenUse& use : uses) out.value(seconds(use.token.expires_s), labels(use));
+}
+
 }  // namespace
 
 std::string metrics_page(const MetricsFacts& facts) {
@@ -234,6 +245,7 @@ std::string metrics_page(const MetricsFacts& facts) {
     write_mirrors(facts.mirrors, out);
     write_replication(facts, out);
     write_security(status.security, out);
+    write_tokens(facts.tokens, out);
     write_counters(status.counters, out);
     out.metric("process_start_time_seconds", "Start time of the node, as a Unix timestamp.")
         .value(Duration{facts.started.us});

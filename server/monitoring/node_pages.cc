@@ -95,7 +95,8 @@ HttpResponse NodePages::metrics() {
                              process_figures(descriptors_),
                              node_.syncs.so_far(),
                              &info_.table_usage(),
-                             node_.modules->mirror_lags->lags(node_.clock.now())};
+                             node_.modules->mirror_lags->lags(node_.clock.now()),
+                             node_.tokens->uses()};
     return {200, metrics_page(facts), metrics_type};
 }
 

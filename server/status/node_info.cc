@@ -14,6 +14,7 @@
 #include "server/planning/group_notes.h"
 #include "server/status/cluster_health.h"
 #include "server/status/machine_health.h"
+#include "server/tokens/expiry_warnings.h"
 
 namespace ashlar::server {
 namespace {
@@ -302,6 +303,8 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
                                    "mirror's command to see why and how to go on"));
     }
     add_security_warnings(at, out.verdict);
+    for (std::string& one : token_expiry_warnings(state.agreed.settings, at.clock.now().wall))
+        out.verdict.warn(std::move(one));
     const GroupNotes groups = group_notes(state.agreed, facts.standings);
     if (!groups.large.empty()) out.verdict.health = std::max(out.verdict.health, Health::warning);
     for (const auto* sentences : {&groups.large, &groups.hot})

@@ -7,6 +7,7 @@
 #include <array>
 #include <charconv>
 
+#include "kit/byte_encoding.h"
 #include "kit/invariant.h"
 #include "kit/revocation.h"
 #include "kit/setting_text.h"
@@ -55,6 +56,10 @@ bool is_token_id(View text) {
     return is_lower_hex(text, token_id_digits);
 }
 
+bool is_token_user(View name) {
+    return kit::is_name(name) && name.size() <= token_user_bytes_max && kit::is_utf8(name) && !is_token_secret(name);
+}
+
 std::optional<TokenEntry> TokenEntry::parse(View entry) {
     constexpr std::size_t expiry_at = token_hash_digits + 1, user_at = expiry_at + token_expiry_digits + 1;
     if (entry.size() <= user_at || entry[expiry_at - 1] != ':' || entry[user_at - 1] != ':') return std::nullopt;
@@ -63,8 +68,7 @@ std::optional<TokenEntry> TokenEntry::parse(View entry) {
     const char* const expiry_end = entry.data() + user_at - 1;
     const bool has_expiry = std::from_chars(entry.data() + expiry_at, expiry_end, expires_s).ptr == expiry_end &&
                             expires_s >= 1'000'000'000;
-    const bool has_user = kit::is_name(user) && user.size() <= token_user_bytes_max && !is_token_secret(user);
-    if (!is_lower_hex(hash, token_hash_digits) || !has_expiry || !has_user) return std::nullopt;
+    if (!is_lower_hex(hash, token_hash_digits) || !has_expiry || !is_token_user(user)) return std::nullopt;
     return TokenEntry{std::string(hash), expires_s, std::string(user)};
 }
 

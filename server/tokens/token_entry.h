@@ -27,6 +27,8 @@ bool is_token_secret(View text);
 std::string hash_of_token(View secret);
 /// Whether the text has the form of a token's ID.
 bool is_token_id(View text);
+/// Whether a token can have this user. The name must be UTF-8, because it becomes a label in /metrics.
+bool is_token_user(View name);
 
 /// One token, which is stored as HASH:EXPIRY:USER.
 struct TokenEntry {

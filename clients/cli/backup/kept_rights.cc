@@ -16,6 +16,7 @@ void keep_rights(const AllRights& rights, Manifest& manifest) {
     AllRights none;
     for (const auto& [name, table] : rights.tables) none.tables[name] = {};
     if (boost::json::object kept = rights_json(rights); kept != rights_json(none)) manifest.rights = std::move(kept);
+    manifest.tokens = rights.cluster.tokens;
     for (BackupTable& table : manifest.tables) table.read_only = rights.tables.at(table.name).read_only;
     if (!rights.cluster.tables_named_only) return;
     for (BackupTable& table : manifest.tables) table.settings["named_only"] = true;
@@ -63,6 +64,7 @@ Result<Done> look_at_access(Session& session, const Manifest& manifest, Destinat
         return why;
     }
     destination.cluster = settings_of(*cluster);
+    destination.supports_tokens = cluster->__isset.clock_us;
     // A user with the admin permission who is not on the list of administrators must be using a node's certificate.
     destination.user_is_node = !std::ranges::binary_search(destination.cluster->admin, hello->user) &&
                                std::ranges::any_of(hello->rights, [](const thrift::Grant& grant) {

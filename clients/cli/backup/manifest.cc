@@ -172,6 +172,7 @@ std::string manifest_text(const Manifest& manifest) {
                         {"tables", std::move(tables)},
                         {"nodes", std::move(nodes)}};
     if (!manifest.rights.empty()) out["rights"] = manifest.rights;
+    if (!manifest.tokens.empty()) out["tokens"] = json::value_from(manifest.tokens);
     if (manifest.given_up) out["given_up"] = true;
     const std::string body = json::serialize(out) + "\n";
     return body + std::string(seal_begin) + kit::hex16(kit::hash64(body)) + "\"}\n";
@@ -218,6 +219,8 @@ Result<Manifest> manifest_from(const std::string& text, const std::string& name)
     out.ended_us = number_of(from, "ended_us");
     for (const json::value& one : list_of(from, "missing"))
         if (one.is_string()) out.missing.emplace_back(one.get_string());
+    for (const json::value& one : list_of(from, "tokens"))
+        if (one.is_string()) out.tokens.emplace_back(one.get_string());
     for (const json::value& one : list_of(from, "tables"))
         if (!one.is_object() || !parse_backup_table(one.get_object(), out.tables.emplace_back())) return damaged;
     for (const json::value& one : list_of(from, "nodes"))

@@ -75,6 +75,7 @@ struct Manifest {
     std::vector<BackupNode> nodes;
     std::vector<std::string> missing;  ///< Ring members that are not in the backup, or whose own data was incomplete.
     boost::json::object rights = {};   ///< The result of rights_json(). Empty if there were no grants or restrictions.
+    std::vector<std::string> tokens = {};  ///< The cluster setting `tokens`, which has only hashes.
 
     std::uint64_t bytes() const;
     /// Returns the total number of entries that all nodes had in the given tables, or in all tables if the list is

@@ -6,6 +6,7 @@
 #include "arguments/aliases.h"
 #include "kit/rights.h"
 #include "output/byte_text.h"
+#include "server/tokens/token_entry.h"
 #include "settings/json.h"
 
 namespace ashlar::cli::backup {
@@ -75,6 +76,7 @@ public:
                 "the backup contains no permissions, because none had been granted when it was taken");
         if (auto done = plan_cluster_settings(); !done) return done.failure();
         if (auto done = plan_revocations(revoked, now_s); !done) return done.failure();
+        if (auto done = plan_tokens(revoked, now_s); !done) return done.failure();
         for (const Destination::Table& table : here_.tables)
             if (auto done = plan_table(table); !done) return done.failure();
         if (auto done = prevent_lock_out(); !done) return done.failure();
@@ -106,6 +108,39 @@ private:
         if (!recorded) return recorded.failure();
         next_ = std::move(*recorded);
         next_.revoked = before_.revoked;
+        next_.tokens = before_.tokens;
+        return Done{};
+    }
+
+    /// Adds the backup's valid tokens to those of the cluster. A revoked token is skipped even with --no-revocations.
+    Result<Done> plan_tokens(const kit::Names& revoked, std::int64_t now_s) {
+        kit::Revocations revocations(revoked);
+        revocations.add(before_.revoked);
+        std::vector<server::TokenEntry> tokens = server::parse_tokens(manifest_.tokens);
+        std::erase_if(tokens, [&](const server::TokenEntry& token) {
+            return token.expires_s <= now_s || revocations.has({token.user, token.id(), {}}) ||
+                   has_name(before_.tokens, token.text());
+        });
+        if (tokens.empty()) return Done{};
+        const std::string which = counted(tokens.size(), "token");
+        if (!wanted_.rights || !wanted_.tables.empty()) {
+            if (!here_.is_backed_up_cluster)
+                out_.notes.push_back("the backup contains " + which + ", which only --rights without --table restores");
+            return Done{};
+        }
+        if (!here_.supports_tokens) {
+            out_.notes.push_back("skipping " + which +
+                                 ": tokens can be restored only by an administrator, and only to 0.15.0 or later");
+            return Done{};
+        }
+        for (const server::TokenEntry& token : tokens) add_name(next_.tokens, token.text());
+        const std::size_t most = kit::setting_named(kit::cluster_settings, "tokens")->most;
+        if (next_.tokens.size() > most)
+            return failed(kit::text("nothing was changed: with those of the backup, the cluster would have ",
+                                    next_.tokens.size(), " tokens, and the limit is ", most,
+                                    ". Revoke some first, or restore without --rights"));
+        out_.notes.push_back("this cluster will accept " + which +
+                             " from the backup: check `ashlar token list` for any that were revoked since");
         return Done{};
     }
 
@@ -256,8 +291,11 @@ std::string SettingChange::text() const {
         return where + shown_setting(setting) + ": " + from + " -> " + to +
                (step == Step::freeze ? ", after its keys are restored" : "");
     std::string parts;
-    for (const View part : kit::comma_parts(edit))
-        parts += kit::text(parts.empty() ? "" : ", ", part.starts_with('+') ? "add " : "remove ", part.substr(1));
+    for (const View part : kit::comma_parts(edit)) {
+        const auto token = setting == "tokens" ? server::TokenEntry::parse(part.substr(1)) : std::nullopt;
+        parts += kit::text(parts.empty() ? "" : ", ", part.starts_with('+') ? "add " : "remove ",
+                           token ? token->id() + " for " + token->user : std::string(part.substr(1)));
+    }
     return where + shown_setting(setting) + ": " + parts;
 }
 

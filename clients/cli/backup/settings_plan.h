@@ -30,6 +30,7 @@ struct Destination {
     bool is_backed_up_cluster = false;
     kit::CertificateId user;  ///< All fields are empty without TLS.
     bool user_is_node = false;
+    bool supports_tokens = false;
 };
 
 struct SettingChange {

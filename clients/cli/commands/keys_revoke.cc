@@ -209,7 +209,7 @@ void add_keys_revoke(Verb& ashlar) {
     verb.option("--older", &wanted.older, "Keep the newest certificate of each name valid");
     verb.option("--serial", &wanted.serials, "Revoke the certificate with this hex serial number (repeatable)");
     verb.option("--name", &wanted.names,
-                "Revoke every certificate with this name, from any CA, including future ones (repeatable)");
+                "Revoke every certificate and token with this name, including future ones (repeatable)");
     verb.option("--certificate", &wanted.certificates,
                 "Revoke the first certificate in this PEM file and, if it is a CA, all that it issued (repeatable)")
         .offers(Offers::files);

@@ -12,7 +12,7 @@ AddVerbs add_get, add_put, add_exists, add_scan, add_import, add_export, add_key
     add_cluster, add_rights, add_cluster_autoscale, add_cluster_simulate, add_plugin, add_config, add_doctor,
     add_playground, add_backup_create, add_backup, add_backup_verify, add_backup_get, add_backup_prune,
     add_backup_restore, add_keys, add_keys_renew, add_keys_revoke, add_keys_status, add_bench, add_console, add_machine,
-    add_restarts, add_slow, add_watch, add_follow, add_table_role;
+    add_restarts, add_slow, add_watch, add_follow, add_table_role, add_token;
 
 namespace {
 
@@ -28,7 +28,7 @@ void group_commands(Verb& ashlar) {
     group("Table and backup commands", {"table", "import", "export", "follow", "backup"});
     group("Cluster commands", {"status", "cluster", "node", "ring", "console"});
     group("Repair and diagnostic commands", {"slow", "repair", "verify", "scrub", "job", "key", "doctor"});
-    group("Security commands", {"cert", "acl"});
+    group("Security commands", {"cert", "token", "acl"});
     group("Node configuration commands", {"config", "plugin", "machine"});
     group("Testing commands", {"playground", "bench"});
 }
@@ -106,6 +106,11 @@ void add_operation_examples(Verb& ashlar) {
     cert.verb("node").examples = {"ashlar cert node n1 --address db1.example.com --address 10.0.0.1"};
     cert.verb("renew").examples = {"ashlar cert renew", "ashlar cert renew n1 web --days 90"};
     cert.verb("revoke").examples = {"ashlar cert revoke web", "ashlar cert revoke --crl company.crl"};
+
+    Verb& token = ashlar.verb("token");
+    token.examples = {"ashlar token create shop", "ashlar token list"};
+    token.verb("create").examples = {"ashlar token create shop --days 90"};
+    token.verb("revoke").examples = {"ashlar token revoke 3f9c0a7be2d41c58"};
 }
 
 }  // namespace
@@ -144,6 +149,7 @@ void add_verbs(Verb& ashlar) {
                           add_keys_renew,
                           add_keys_revoke,
                           add_keys_status,
+                          add_token,
                           add_bench,
                           add_slow,
                           add_console})

@@ -17,6 +17,7 @@
 #include "output/columns.h"
 #include "output/json_output.h"
 #include "output/machine_column.h"
+#include "playground/api_token.h"
 #include "playground/forming.h"
 #include "playground/free_ports.h"
 #include "playground/watch.h"
@@ -112,9 +113,11 @@ Result<Layout> layout_in(const std::string& directory, const Playground& wanted)
         layout.program = program;
         for (NodePlace& node : layout.nodes)
             if (node.http.port == 0) node.http.port = ports.next();
-        return layout;
     }
-    return lay_out(wanted, directory, program, [&] { return ports.next(); });
+    const auto next_port = [&ports] { return ports.next(); };
+    Layout out = *found ? **found : lay_out(wanted, directory, program, next_port);
+    assign_api_ports(out, wanted, next_port);
+    return out;
 }
 
 std::vector<std::pair<std::string, std::string>> node_settings(const Playground& wanted) {
@@ -143,7 +146,7 @@ boost::json::object document_of(const Layout& layout, const Daemons* daemons) {
 }
 
 void show_what_to_try(const Layout& layout, const Daemons& daemons, const thrift::TableDescription& table,
-                      Output& out) {
+                      bool has_token, Output& out) {
     out.raw("Table ");
     out.raw(table_name);
     out.raw(": " + counted(static_cast<std::size_t>(table.replicas), "replica"));
@@ -152,6 +155,7 @@ void show_what_to_try(const Layout& layout, const Daemons& daemons, const thrift
              ". Try this in another terminal:");
     out.line("  . " + quoted_word(layout.directory + "/env"));
     out.line("  ashlar put cup tea && ashlar get cup");
+    if (has_token) out.line("  " + curl_example(layout, "cup"));
     out.line("  ashlar key explain cup                      # show the key's replicas and versions");
     out.line("  ashlar status                               # show health, nodes and pending hints");
     const std::size_t members = layout.founders();
@@ -179,7 +183,7 @@ void show_what_to_try(const Layout& layout, const Daemons& daemons, const thrift
 }
 
 void show(const Layout& layout, const Daemons& daemons, std::int64_t epoch, const thrift::TableDescription& table,
-          const Playground& wanted, Output& out) {
+          bool has_token, const Playground& wanted, Output& out) {
     const std::size_t waiting = layout.nodes.size() - layout.founders();
     out.line(out.paint(Colour::bold, counted(layout.founders(), "node")) +
              (wanted.machines == 0 ? "" : " on " + counted(layout.founders() / layout.together(), "machine")) +
@@ -202,7 +206,7 @@ void show(const Layout& layout, const Daemons& daemons, std::int64_t epoch, cons
     if (wanted.load || wanted.scales)
         out.line("In another terminal: . " + quoted_word(layout.directory + "/env") + " && ashlar status");
     else
-        show_what_to_try(layout, daemons, table, out);
+        show_what_to_try(layout, daemons, table, has_token, out);
     out.line(wanted.keep.empty() ? "Ctrl-C stops the nodes and removes the directory."
                                  : "Ctrl-C stops the nodes and keeps the directory.");
     out.flush();
@@ -238,10 +242,17 @@ Exit run(const Playground& asked, Session& session) {
     auto table = wait_for_table(*layout, daemons);
     if (!table) return session.fail(table.failure());
     session.out.progress("");
+    bool has_token = false;
+    if (layout->nodes.front().api.port != 0) {
+        // The playground is useful without a token, and its user may have restricted a kept cluster.
+        const auto provided = provide_api_token(*layout, session.out);
+        has_token = static_cast<bool>(provided);
+        if (!has_token) session.out.complain("cannot create a token for the HTTP API: " + provided.failure().sentence);
+    }
     if (session.json)
         session.document(document_of(*layout, &daemons));
     else
-        show(*layout, daemons, *epoch, *table, wanted, session.out);
+        show(*layout, daemons, *epoch, *table, has_token, wanted, session.out);
     session.out.flush();
     return watch(wanted, *layout, daemons, session);
 }
@@ -253,9 +264,9 @@ void add_playground(Verb& ashlar) {
     auto& asked = verb.does<Playground>(run);
     auto& typed = verb.keep<TypedPlayground>();
     verb.footer =
-        "Starts the nodes, waits for the cluster to form, creates the table \"playground\", and prints the\n"
-        "endpoints and some commands to try. Ctrl-C or SIGTERM stops all of the playground's nodes, including\n"
-        "any that you restarted yourself.\n\n"
+        "Starts the nodes, waits for the cluster to form, creates the table \"playground\" and a token for\n"
+        "the HTTP API, and prints the endpoints and some commands to try. Ctrl-C or SIGTERM stops all of the\n"
+        "playground's nodes, including any that you restarted yourself.\n\n"
         "To watch a cluster grow and shrink with its load (about three minutes):\n"
         "  ashlar playground --nodes 3 --waiting 3 --scale auto --load";
     verb.number("--nodes", typed.nodes, "Number of nodes in each data centre", 1, playground_nodes_max).shows_default();

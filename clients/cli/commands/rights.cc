@@ -1,14 +1,17 @@
 // The commands for permissions and their history: `acl`, `table grant` and `revoke`, and `cluster grant`, `revoke`,
 // `alter` and `history`.
 #include <iterator>
+#include <set>
 
 #include "arguments/duration.h"
 #include "commands/json_file.h"
 #include "connection/session.h"
+#include "kit/joined.h"
 #include "kit/quoted_name.h"
 #include "kit/rights.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "server/tokens/token_entry.h"
 #include "setting_facts.h"
 #include "settings/all_rights.h"
 #include "settings/options.h"
@@ -162,6 +165,9 @@ void print_rights(const AllRights& all, Session& session) {
                          : "table data: open to every client that can connect, except for the restricted tables " +
                                closed);
     for (const std::string& entry : all.cluster.revoked) session.out.line("revoked: " + escape(entry));
+    std::set<std::string> with_tokens;
+    for (const server::TokenEntry& token : server::parse_tokens(all.cluster.tokens)) with_tokens.insert(token.user);
+    if (!with_tokens.empty()) session.out.line("users with tokens: " + escape(kit::joined(with_tokens)));
 }
 
 Exit run(const RightsShow& wanted, Session& session) {

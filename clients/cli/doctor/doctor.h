@@ -49,8 +49,8 @@ struct NodeSettings {
     const std::string& text(const std::string& name) const { return values.at(name).text; }
     /// Returns a numeric setting, or 0 if it does not exist, as with the settings of another storage engine.
     std::uint64_t number(const std::string& name) const;
-    /// Returns the address of "clients", "admin", "http", "peers" or "background". Port 0 means that the listener is
-    /// disabled or picks any free port.
+    /// Returns the address of "clients", "admin", "http", "api", "peers" or "background". Port 0 means that the
+    /// listener is disabled or picks any free port.
     Endpoint listen(const std::string& port) const;
 };
 

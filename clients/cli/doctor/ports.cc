@@ -80,7 +80,7 @@ Check check_port(const std::string& setting, const Endpoint& at, const NodeSetti
 }  // namespace
 
 void check_ports(const NodeSettings& settings, const Service& service, bool is_serving, Checks& checks) {
-    std::vector<std::string> names{"clients", "admin", "http"};
+    std::vector<std::string> names{"clients", "admin", "http", "api"};
     if (settings.clustered) names.insert(names.end(), {"peers", "background"});
     for (const std::string& name : names)
         if (const Endpoint at = settings.listen(name); at.port != 0)

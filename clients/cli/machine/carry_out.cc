@@ -90,7 +90,7 @@ Result<Done> check_ports_free(const MachinePlan& plan, const Installed& installe
     for (const NodeFile& node : plan.nodes) {
         if (node.number == 1 || installed.nodes.contains(node.number)) continue;
         for (const char* setting :
-             {"listen.clients", "listen.admin", "listen.http", "listen.peers", "listen.background"}) {
+             {"listen.clients", "listen.admin", "listen.http", "listen.api", "listen.peers", "listen.background"}) {
             const std::string& address = node.text(installed, setting);
             const std::string host = host_of(address);
             const auto is_in_the_way = [&](const Socket& socket) {

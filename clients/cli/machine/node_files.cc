@@ -16,14 +16,9 @@ constexpr std::uint64_t one_mebibyte = 1 << 20;
 constexpr std::uint64_t node_memory_least = 128 * one_mebibyte;
 constexpr unsigned last_port = 65'535;
 
-constexpr std::array address_settings{"listen.clients",
-                                      "listen.admin",
-                                      "listen.http",
-                                      "listen.peers",
-                                      "listen.background",
-                                      "listen.advertise",
-                                      "listen.advertise_peers",
-                                      "listen.advertise_background"};
+constexpr std::array address_settings{"listen.clients",   "listen.admin",           "listen.http",
+                                      "listen.api",       "listen.peers",           "listen.background",
+                                      "listen.advertise", "listen.advertise_peers", "listen.advertise_background"};
 /// Every run of `machine setup` recomputes these settings and the addresses, so that they follow changes to the shared
 /// configuration and to the number of nodes.
 constexpr std::array derived_settings{"node.name",     "node.cores",         "node.memory_bytes",

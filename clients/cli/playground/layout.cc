@@ -9,6 +9,7 @@ namespace json = boost::json;
 namespace {
 
 constexpr std::uint16_t usual_port = 7311;  // clients; admin, peers, background and http follow
+constexpr std::uint16_t usual_api_port = 7316;
 
 /// "storage_engine.lsm.block_bytes" as objects within objects.
 void set(json::object& into, std::string_view name, std::string_view value) {
@@ -67,6 +68,28 @@ Layout lay_out(const Playground& wanted, const std::string& directory, const std
     return out;
 }
 
+void assign_api_ports(Layout& layout, const Playground& wanted, const std::function<std::uint16_t()>& port) {
+    const bool is_set = std::ranges::any_of(wanted.settings, [](const auto& one) { return one.first == "listen.api"; });
+    // The ports of a kept playground look free while its nodes are stopped.
+    const auto is_taken = [&layout](std::uint16_t number) {
+        return number != 0 && std::ranges::any_of(layout.nodes, [number](const NodePlace& node) {
+                   const auto ends = {node.clients, node.admin, node.peers, node.background, node.http, node.api};
+                   return std::ranges::count(ends, number, &Endpoint::port) != 0;
+               });
+    };
+    for (NodePlace& node : layout.nodes) {
+        if (wanted.prepare || is_set) {
+            node.api = {};
+        } else if (node.api.port == 0 && node.clients.port == usual_port) {
+            node.api = {node.clients.host, usual_api_port};
+        } else if (node.api.port == 0) {
+            std::uint16_t number = port();
+            while (is_taken(number)) number = port();
+            node.api = {node.clients.host, number};
+        }
+    }
+}
+
 std::string config_of(const Layout& layout, const NodePlace& node,
                       const std::vector<std::pair<std::string, std::string>>& settings) {
     json::object tree;
@@ -84,6 +107,7 @@ std::string config_of(const Layout& layout, const NodePlace& node,
     set(tree, "listen.clients", node.clients.text());
     set(tree, "listen.admin", node.admin.text());
     set(tree, "listen.http", node.http.text());
+    if (node.api.port != 0) set(tree, "listen.api", node.api.text());
     if (!layout.keys.empty()) {
         set(tree, "security.mode", "required");
         set(tree, "security.bundle", layout.keys + "/node-" + node.name + ".pem");
@@ -134,6 +158,7 @@ json::object json_layout(const Layout& layout) {
                          {"config", node.config},
                          {"log", node.log},
                          {"command", {layout.program, "--config", node.config}}});
+        if (node.api.port != 0) nodes.back().as_object()["api"] = node.api.text();
         if (node.waits) nodes.back().as_object()["waits"] = true;
         if (!node.machine.empty()) nodes.back().as_object()["machine"] = node.machine;
     }
@@ -172,8 +197,10 @@ std::optional<Layout> parse_layout(const json::value& value) try {
                                     {"admin", &NodePlace::admin},
                                     {"peers", &NodePlace::peers},
                                     {"background", &NodePlace::background},
-                                    {"http", &NodePlace::http}}) {
-            if (member == &NodePlace::http && !entry.contains(name)) continue;  // older files have no such port
+                                    {"http", &NodePlace::http},
+                                    {"api", &NodePlace::api}}) {
+            const bool is_optional = member == &NodePlace::http || member == &NodePlace::api;
+            if (is_optional && !entry.contains(name)) continue;  // older files have no such port
             auto endpoint = parse_endpoints(text(entry, name), 0);
             if (!endpoint) return std::nullopt;
             node.*member = endpoint->front();

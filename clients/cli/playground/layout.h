@@ -23,6 +23,7 @@ struct NodePlace {
     std::string directory, config, log;  ///< absolute
     bool waits = false;                  ///< not in the first ring: it waits to be taken in
     std::string machine = {};            ///< empty: it stands for one of its own
+    Endpoint api = {};                   ///< Port 0 means that the playground does not enable the HTTP API.
     bool operator==(const NodePlace&) const = default;
 };
 
@@ -45,6 +46,10 @@ inline constexpr const char* table_name = "playground";
 /// `port` gives a free one each time it is called; it is not asked when the nodes have addresses of their own.
 Layout lay_out(const Playground& wanted, const std::string& directory, const std::string& program,
                const std::function<std::uint16_t()>& port);
+
+/// Gives each node a port for the HTTP API, unless it already has one. With --prepare, or if --set names listen.api,
+/// it removes the ports instead, so that the files also suit releases without that setting.
+void assign_api_ports(Layout& layout, const Playground& wanted, const std::function<std::uint16_t()>& port);
 
 /// YAML: what the layout decides, and the settings of every node.
 std::string config_of(const Layout& layout, const NodePlace& node,

@@ -47,7 +47,8 @@ Result<AllRights> ask_rights(Session& session) {
 
 json::object rights_json(const AllRights& rights) {
     json::object cluster, tables;
-    for (const auto& row : kit::cluster_settings) add_setting(cluster, row, rights.cluster);
+    for (const auto& row : kit::cluster_settings)
+        if (row.use != kit::Use::managed) add_setting(cluster, row, rights.cluster);
     for (const auto& [name, table] : rights.tables) tables[name] = table_rights_json(table);
     return {{"cluster", std::move(cluster)}, {"tables", std::move(tables)}};
 }

@@ -124,10 +124,10 @@ void add_environment(const ConfigSources& sources, const ConfigSchema& schema, s
 }
 
 EnvironmentNotes unknown_environment(const ConfigSources& sources, const ConfigSchema& schema) {
-    // These variables belong to the `ashlar` command, and a shell that sets them may also start a node.
-    constexpr std::array<std::string_view, 7> of_the_client{"ASHLAR_ENDPOINTS", "ASHLAR_ADMIN", "ASHLAR_TABLE",
-                                                            "ASHLAR_TIMEOUT",   "ASHLAR_KEYS",  "ASHLAR_TLS_DIR",
-                                                            "ASHLAR_TLS_BUNDLE"};
+    // These variables belong to clients, and a shell that sets them may also start a node.
+    constexpr std::array<std::string_view, 9> of_the_client{"ASHLAR_ENDPOINTS",  "ASHLAR_ADMIN",   "ASHLAR_TABLE",
+                                                            "ASHLAR_TIMEOUT",    "ASHLAR_KEYS",    "ASHLAR_TLS_DIR",
+                                                            "ASHLAR_TLS_BUNDLE", "ASHLAR_API_URL", "ASHLAR_TOKEN"};
     std::vector<std::string> known;
     for (const ConfigSection& section : schema)
         for (const SettingSpec& spec : section.settings)
