@@ -1,7 +1,8 @@
-// ashlar-plugin-test runs the contract suite for a plugin's kind on that plugin, which may have been built anywhere.
+// ashlar-plugin-test runs the contract test suite for a plugin's kind on that plugin, which may have been built
+// anywhere.
 //
-// It first loads the module with the same checks as ashlard. It then executes the suite's program, and passes the
-// module's path, the settings and the promises in environment variables (see outside_plugin.h).
+// It first loads the plugin with the same checks as ashlard. It then executes the suite's program, and passes the
+// plugin's path, its settings and the values of --promise in environment variables (see outside_plugin.h).
 //
 // The exit status is that of the suite (0 if it passed), or 2 if the suite could not be run.
 #include <unistd.h>
@@ -76,7 +77,7 @@ std::string find_program(const Suite& suite) {
 }
 
 struct Arguments {
-    /// `rest` holds the module, followed by the options for the suite.
+    /// `rest` holds the plugin's path, followed by the options for the suite.
     std::vector<std::string> settings, promises, rest;
 };
 

@@ -1,8 +1,7 @@
-// Gives a contract suite access to the third-party plugin that ashlar-plugin-test runs it on, instead of the bundled
-// ones.
+// Gives a contract suite access to the third-party plugin under test, which takes the place of the bundled plugins.
 //
-// ashlar-plugin-test checks the module with ashlard's loader, and then passes its path, its settings and its author's
-// promises in environment variables. These functions may be called from static initialisers, but are not thread-safe.
+// ashlar-plugin-test checks the plugin with ashlard's loader, and then passes its path, its settings and the values of
+// --promise in environment variables. These functions may be called from static initialisers, but are not thread-safe.
 #pragma once
 
 #include <dlfcn.h>

@@ -1,6 +1,7 @@
-// An open of RocksDB that fails after it has scheduled jobs must return its error, although no thread runs those jobs.
+// Checks that RocksDB returns an error, and does not hang, if opening a database fails after background jobs were
+// scheduled. No thread runs those jobs, so the failed open must not wait for them.
 //
-//   failed_open_test EMPTY_DIRECTORY
+// usage: failed_open_test EMPTY_DIRECTORY
 #include <rocksdb/convenience.h>
 #include <rocksdb/file_system.h>
 #include <unistd.h>

@@ -30,13 +30,14 @@ public:
 private:
     static Token end_of(const Ring& ring, Token token) { return ring.range_of(ring.partition_of(token)).last; }
     /// Whether the token is in the second half of a partition that was split by doubling the partition count. A ring
-    /// counts as doubled if every odd partition belongs to the same node as the partition before it.
+    /// counts as doubled if every odd-numbered partition belongs to the same node as the partition before it.
     static bool is_second_half(const Ring& ring, Token token) {
         for (std::size_t i = 1; i < ring.claims.size(); i += 2)
             if (ring.claims[i].owner != ring.claims[i - 1].owner) return false;
         return ring.partition_of(token) % 2 == 1;
     }
-    /// Injected bug: after a node was replaced, keeps returning the ring from before. Otherwise returns `ring`.
+    /// Injected bug: after a node was replaced, keeps returning the ring from before the replacement. Otherwise returns
+    /// `ring`.
     const Ring& remembered(const Ring& ring) const {
         const bool is_replacement = ring.members.size() == last_.members.size() &&
                                     !std::ranges::equal(ring.members, last_.members, {}, &Member::node, &Member::node);

@@ -38,7 +38,7 @@ public:
     Result<void> check(View entry) const noexcept override { return resolver_.check(entry); }
 
 private:
-    /// Injected bug: drops the summary versions in which a CRDT counter keeps the total of its inactive writers.
+    /// Injected bug: drops the versions in which a CRDT counter stores the summed increments of its inactive writers.
     Result<Bytes> without_sums(const Bytes& entry) const {
         kit::CausalContext seen;
         kit::EntryWalk walk(entry);

@@ -1,8 +1,9 @@
-// Planted bugs that keep some writes out of the Merkle trees.
+// Wraps a storage engine to inject bugs that keep some writes out of the Merkle trees.
 //
-// To update its trees, a node looks up each key of a batch of writes in two engine snapshots, from before and after the
-// batch. For a key that the bug skips, this wrapper answers both lookups with the current entry, so the trees see no
-// change. If the wrapper mistakes another reader's snapshot for a batch's, that reader merely sees newer data.
+// To update its trees, a node looks up each key of a batch of writes in two engine snapshots, one from before the batch
+// and one from after it. For a key that the bug skips, this wrapper answers both lookups with the current entry, so the
+// trees see no change. The wrapper may also affect a snapshot that was taken for another purpose, but its reader then
+// merely sees newer data.
 #pragma once
 
 #include <memory>
@@ -77,7 +78,7 @@ private:
     std::size_t batch_keys_;
     std::weak_ptr<BentSnapshot> latest_;                ///< The last snapshot, if no write has followed it yet.
     std::vector<std::weak_ptr<BentSnapshot>> batches_;  ///< The snapshots taken just before a batch of writes.
-    std::optional<Name> hidden_;                        ///< The skipped key that has had one of its two lookups.
+    std::optional<Name> hidden_;                        ///< A skipped key whose second lookup is still to come.
 };
 
 }  // namespace ashlar::sim

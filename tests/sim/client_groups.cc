@@ -43,8 +43,9 @@ void Client::note_read(const Spot& spot, const std::string& place, const OwnedAn
         if (WriteNumber number = town_.model.number_of(value)) seen.sees.push_back(number);
     if (town_.swarm.touch == 0) return;
     seen.read_at = town_.dated_high(town_.agenda.now(), town_.agenda.now());
-    // The read omits expired values, but its context covers them, so a later write replaces them. Count them as seen,
-    // because a touch (TTL extension) at a node with a slower clock may make such a value visible again.
+    // The read omits expired values, but its causal context covers them, so a later write replaces them. Count these
+    // values as seen by the client, because a touch (TTL extension) at a node with a slower clock may make them visible
+    // again.
     const View key = View(place).substr(spot.prefix.size());
     for (const WriteNumber number : town_.model.expected(place)) {
         const WriteRecord& write = town_.model.write(number);
@@ -79,7 +80,7 @@ void Client::touch() {
     const std::string place = spot.prefix + order.item.key;
     const Reach read = owners_read(spot, order.consistency, order.strict);
     const Reach written = owners_written(spot, Consistency{}, order.strict);
-    // A touch extends no TTL while any member speaks a protocol older than 11, and the checker expects that.
+    // Tell the checker that a touch extends no TTL while any member uses a node protocol older than version 11.
     const bool may_lengthen =
         std::ranges::all_of(town_.machines, [](const Machine* machine) { return machine->protocol() >= 11; });
     if (may_lengthen) town_.model.begin_touch(place);

@@ -10,7 +10,8 @@
 namespace ashlar::sim {
 namespace {
 
-/// The longest disk or link delay for the rollback test. With more, a replica may miss the leader's timeout of 0.4 s.
+/// The rollback test runs only if disk and link delays are at most this long. With longer delays, a replica may miss
+/// the leader's timeout of 0.4 s.
 constexpr Duration prompt_delay_most = milliseconds(20);
 
 OwnedOrder put_of(const std::string& table, const Bytes& key, const Bytes& value) {

@@ -1,5 +1,5 @@
-// The part of Cluster whose operator keeps change feeds enabled, but occasionally disables one or recreates its table.
-// Some seeds are "routine": they have only mild faults, so no follower may need a second snapshot.
+// The part of Cluster in which a simulated operator enables change feeds, and occasionally disables a feed or recreates
+// its table. Seeds with `is_routine` have only mild faults, under which a follower must never need a second snapshot.
 #include <algorithm>
 
 #include "access/guard.h"
@@ -63,7 +63,7 @@ void Cluster::make_feed_clients() {
     setup.is_serial = plan_.serial && random.one_in(2);
     setup.has_groups = storm_.older == 0 && !storm_.ordered && !random.one_in(4);
     setup.written = {FeedClients::table};
-    // Change feeds are unavailable while a member runs an older release, so such clusters get only watchers.
+    // Change feeds are unavailable while a member runs an older release, so in such clusters clients only watch keys.
     if (storm_.older == 0) {
         setup.followed = {FeedClients::table};
         if (plan_.serial) setup.followed.push_back(SerialClients::table);
@@ -111,7 +111,8 @@ void Cluster::start_feed() {
     agenda_.in(random_pause(feed_faults_.random, seconds(10)), [this] { start_following(); });
 }
 
-/// Starts the followers. Runs with only mild faults wait for all nodes, as an unreachable one could force a snapshot.
+/// Starts the feed's followers. A run with only mild faults first waits until all nodes are up, because an unreachable
+/// node could force a second snapshot.
 void Cluster::start_following() {
     if (healed_) return;
     if (feed_faults_.is_routine && (feed_change() || !are_members_up()))

@@ -1,5 +1,6 @@
-// The part of Cluster for tables with key groups, whose clients list groups and extend TTLs (touch). At the end, a list
-// must agree with gets, and anti-entropy alone must deliver the writes and the touch that a stopped replica has missed.
+// The part of Cluster for tables with key groups, whose clients list groups and extend TTLs (touch). At the end of a
+// run, listing a group must return the same values as reading its keys one by one. Anti-entropy alone must also repair
+// a replica that has missed some writes and a touch.
 #include <algorithm>
 
 #include "ashlar/plugin.h"
@@ -10,7 +11,7 @@ namespace ashlar::sim {
 namespace {
 
 constexpr Duration owner_stopped_within = seconds(10), owner_back_within = seconds(30);
-/// A value's TTL before and after the touch. The second is so long that no clock skew can expire the value.
+/// A value's TTL before and after the touch. The extended TTL is so long that no clock skew can expire the value.
 constexpr Duration first_ttl = seconds(8), touched_ttl = seconds(86'400);
 /// How many keys let_owner_miss_writes() writes before it stops a replica, and how many it writes in total.
 constexpr int keys_before_absence = 3, keys_with_absence = 10;
@@ -34,7 +35,8 @@ void Cluster::draw_groups(SeededRandom random) {
     // Set the limits so low that even small groups are repaired key by key and are reported as large in gossip.
     swarm_.limits.keys_fetched_whole = 1;
     swarm_.limits.group_keys_warn = 4;
-    // Key groups are unsupported with members of older releases, and with the `ordered` partitioner, which needs none.
+    // Key groups cannot be used while a member runs an older release, or with the `ordered` partitioner, which keeps
+    // related keys together anyway.
     const bool may_group = storm_.older == 0 && !storm_.ordered;
     Terms own = draw_terms(storm_, random);
     own.ttl = Duration{0};
@@ -75,8 +77,8 @@ void Cluster::compare_list(const std::string& table, const Bytes& prefix, bool r
         more = order.has_page = page.has_page;
         order.page = page.page;
     }
-    // A replica may drop a value that has expired by its own clock, although the clock of the machine that was asked is
-    // behind. A list can then lack the value, while a get still finds it.
+    // A replica with a fast clock may drop a value as expired while the coordinator still considers it valid. A list
+    // can then lack the value although a get finds it.
     const auto lacks_only_expired = [&](const Bytes& key, const std::vector<Bytes>& values) {
         for (const auto* post : serving()) {
             const auto held = post->machine->held(table, key, post->machine->wall());
@@ -112,7 +114,8 @@ bool Cluster::is_proven_since(const std::string& name, Instant since) const {
         const node::Facts facts = post->machine->node()->facts();
         const auto& all = facts.convergence.tables;
         const auto state = std::ranges::find(all, table->id, &repair::Convergence::Table::table);
-        // A member has no state for the table if it replicates none of its partitions, as can happen if there are few.
+        // A member has no anti-entropy state for the table if it replicates none of the table's partitions. That can
+        // happen in a ring with few partitions.
         return state == all.end() || (state->never_proven == 0 && state->oldest < agenda_.now() - since);
     });
 }

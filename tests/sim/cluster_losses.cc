@@ -76,8 +76,8 @@ server::RingRequest Cluster::giving_up() const {
     return out;
 }
 
-/// Takes the next step towards force-removing the dead machine, once the faults have ended. The first step is a
-/// capacity change, to check that the dead machine does not block other plans, even if every node has restarted since.
+/// Takes the next step towards force-removing the dead machine, once the faults have ended. It first plans an unrelated
+/// capacity change, to check that a dead member does not block other plans, even after every node has restarted.
 bool Cluster::bury() {
     const auto place = static_cast<std::uint32_t>(buried_ == 0 ? 1 : 0);
     const Machine& asked = *posts_[place]->machine;
@@ -97,7 +97,8 @@ bool Cluster::bury() {
     return true;
 }
 
-/// Records whether the unrelated plan of bury() was accepted, and fails the run if the dead machine keeps blocking it.
+/// Records whether the capacity change that bury() planned was accepted. Fails the run if that plan is refused again
+/// and again because of the dead machine.
 void Cluster::note_begun(const OwnedAnswer& answer) {
     const std::string& why = answer.failure.error.detail;
     began_another_ = began_another_ || answer.kind == OwnedAnswer::Kind::reply;
@@ -140,7 +141,8 @@ void Cluster::alter() {
     });
 }
 
-/// Called on a cancellation, which may revert a table's replica count. Stops checking it unless members are changing.
+/// Called when the operator cancels a ring change. Unless that change adds or removes members, the cancellation may
+/// revert the replica count that alter() set, so the run stops checking that count.
 void Cluster::note_cancel() {
     const ledger::Agreed* agreed = newest();
     const bool is_plan =

@@ -1,7 +1,7 @@
 // The part of Cluster in which consecutive nodes share a physical machine, and go down together with it.
 //
-// To check the placement of replicas without trusting the kernel's calculation, the run switches one machine off. The
-// other machines must still have a quorum of the replicas of every key.
+// The run checks the placement of replicas independently of the kernel's own calculation, by switching one machine off.
+// The other machines must still have a quorum of the replicas of every key.
 #include <algorithm>
 #include <set>
 
@@ -45,8 +45,8 @@ void Cluster::crash_machine() {
         if (node->up()) node->crash(loss);
 }
 
-/// Rewrites a request to add or remove whole machines instead of single nodes. Nodes that share a machine with an
-/// original member are still named singly, because the original members never leave.
+/// Rewrites a request so that it adds or removes whole machines instead of single nodes. Nodes that share a machine
+/// with an original member are still listed individually, because the original members never leave.
 void Cluster::name_whole_machines(server::RingRequest& request) const {
     for (std::vector<std::string>* names : {&request.join, &request.leave}) {
         std::set<std::string> words;
@@ -63,7 +63,8 @@ void Cluster::check_leaving_machines(const server::RingRequest& request, const s
     for (const server::PlannedNode& node : plan.nodes) {
         for (std::size_t place = 0; place < posts_.size(); ++place) {
             const std::string word = kit::machine_word(machine_of(place));
-            // A plan may add a machine's waiting nodes while it removes its members. The added nodes may hold data.
+            // One plan may remove a machine's members and also add its waiting nodes. Only the added nodes may keep
+            // data.
             const bool joins = node.held_now == 0 && std::ranges::count(request.join, word) != 0;
             if (node.name == kit::text("n", place) && node.held_then != 0 && !joins &&
                 std::ranges::count(request.leave, word) != 0)

@@ -12,8 +12,8 @@ constexpr Duration stopped_within = seconds(10);
 constexpr Duration back_within = seconds(30);
 /// The time in which the restarted nodes learn from all other nodes whether hints are waiting for them.
 constexpr Duration asked_within = seconds(1);
-/// A read that takes this long may stop waiting for the one up-to-date replica and use only the two restarted ones, so
-/// its result is not checked.
+/// A read that takes this long may give up on the only up-to-date replica and use the two restarted replicas instead,
+/// so its result is not checked.
 constexpr Duration patience = port::Limits{}.speculative_read_after;
 constexpr int keys = 24;
 constexpr const char* kept = "kept for them";
@@ -37,7 +37,7 @@ void Cluster::let_two_return() {
     if (away.size() != 3) return;
     Machine& keeper = *away[random.below(3)];
     std::erase(away, &keeper);
-    std::vector<std::string> owned;  // The keys of which both stopped nodes are replicas.
+    std::vector<std::string> owned;  // The keys that are replicated on both stopped nodes.
     for (int number = 0; number < keys; ++number) {
         const std::vector<Machine*> owners = owners_of(key(number));
         if (std::ranges::all_of(away, [&](Machine* machine) { return std::ranges::count(owners, machine) != 0; }))

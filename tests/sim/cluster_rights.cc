@@ -49,7 +49,8 @@ RightsOrder draw_rights_order(Users& users, SeededRandom& random) {
             grants};
 }
 
-/// Returns whether the machine at `place` must allow the request, or nothing if it has not confirmed the last change.
+/// Returns whether the machine at `place` must allow the request, or nothing if that machine has not yet confirmed the
+/// last change of permissions.
 std::optional<bool> is_let_in(const Users::Fact& right, const Users::Fact& revoked, std::size_t place) {
     if (right.at(place) == false || revoked.at(place) == true) return false;
     if (right.at(place) == true && revoked.at(place) == false) return true;

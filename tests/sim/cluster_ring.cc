@@ -108,7 +108,8 @@ std::optional<server::RingRequest> Cluster::draw_ring_change(const Machine& aske
 }
 
 void Cluster::change_ring() {
-    // If the nodes that join later are configured differently, ask them too, to check that this does not affect plans.
+    // If the nodes that join later have different settings, send requests to them too, to check that a plan does not
+    // depend on the settings of the node that computes it.
     const auto place =
         static_cast<std::uint32_t>(operator_.below(storm_.other_settings ? posts_.size() : std::size_t{storm_.nodes}));
     const Machine& machine = *posts_[place]->machine;

@@ -15,8 +15,8 @@ namespace {
 
 using cli::autoscale::Step;
 
-/// A client's pause between requests at a load that one node can just serve. `think_in_days` applies with --days. The
-/// pause is much longer than a response takes, so it alone determines the request rate.
+/// A client's pause between requests when the load equals the capacity of one node. Runs with --days use
+/// `think_in_days`. The pause is much longer than a response takes, so it alone determines the request rate.
 constexpr Duration think = seconds(1), think_in_days = seconds(8);
 /// After this time, every node that is not cut off knows that a machine is down.
 constexpr Duration known_down_within = seconds(30);
@@ -125,7 +125,7 @@ void Cluster::draw_scaling() {
         // Use many keys to keep the checker fast, because it compares each read with all writes of its key.
         swarm_.keys = 200;
     }
-    // Keep twice as many spare machines as the cluster may add, because two autoscalers may both request them.
+    // Provide twice as many spare machines as the cluster may add, because two autoscalers may each request machines.
     storm_.newcomers = 2 * (scaling_->most - storm_.nodes);
     // Disable the faults that only a human operator could resolve.
     for (const char* kind : {"cut_site", "older", "death", "blackout", "other_settings", "replicator", "alter", "wipe",
@@ -249,7 +249,8 @@ void Cluster::change_size(std::size_t who, std::uint32_t place, const Step& step
     });
 }
 
-/// Checks a committed scaling step: no quick reversal, a size within the limits, and no removal while a node is down.
+/// Checks a scaling step that was committed. It must not undo the previous step too soon, take the cluster's size
+/// outside its limits, or remove a node while another is down.
 void Cluster::judge(const Step& step) {
     const bool grows = step.kind == Step::Kind::join;
     const Duration wait = grows ? scaling_->rules.short_for : scaling_->rules.ample_for;

@@ -1,6 +1,7 @@
-// Crowds of clients that add 1 to a counter in a serial table. After a timeout they retry or call `settle` to learn the
-// outcome, and sometimes they retry an increment that finished long ago. Unlike the clients of serial_clients.h, they
-// make enough requests to overflow the list of recent request IDs that the counter's entry keeps.
+// Many concurrent clients that add 1 to a counter in a serial table. After a timeout they retry or call `settle` to
+// learn the outcome, and sometimes they retry an increment that finished long ago. Unlike the clients of
+// serial_clients.h, they make enough requests to overflow the list of recent request IDs that the counter's entry
+// keeps.
 #pragma once
 
 #include <deque>

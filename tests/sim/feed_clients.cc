@@ -127,7 +127,8 @@ void FeedClients::write() {
     Machine& machine = *town_.machines[random_.below(town_.machines.size())];
     town_.trace.note(town_.agenda.now(), "feed writer: call ", static_cast<int>(order.call), " of ", order.table, " ",
                      View(order.item.key).substr(0, 40), " at ", machine.name());
-    // A follower must get a new key that a quorum acknowledged, unless a disk rollback may silently lose its record.
+    // A new key that a quorum acknowledged must reach the followers. Runs with disk rollbacks are exempt, because a
+    // rollback may lose the change log record unnoticed.
     const bool is_strict_quorum = order.strict && order.consistency.level == Level::quorum;
     const bool must_arrive = is_new && town_.storm->rollback_every.us == 0 &&
                              (is_strict_quorum || (order.table == table && setup_.is_serial));
@@ -139,7 +140,7 @@ void FeedClients::write() {
     });
 }
 
-/// Checks later that each watcher of the key at `quorum` was woken by this write, or got an error.
+/// Schedules a check that every client that watches the key at `quorum` was woken by this write, or got an error.
 void FeedClients::expect_wakeup(const Bytes& key, Instant sent) {
     // Skip the check under these faults, which lose a response without telling the node that waits for it.
     if (town_.storm->damage != 0 || town_.storm->refused_send != 0) return;

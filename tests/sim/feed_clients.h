@@ -1,7 +1,8 @@
-// The clients that follow change feeds and watch keys in a simulated cluster, and a writer that feeds them changes.
+// The clients that follow change feeds and watch keys in a simulated cluster, and a writer that produces changes for
+// them.
 //
-// The other clients write few keys again and again, so the next write would hide a change that was missed. This writer
-// writes most of its keys only once or twice.
+// The simulator's other clients write a few keys again and again, so the next write would hide a missed change. This
+// writer therefore writes most of its keys only once or twice.
 #pragma once
 
 #include <deque>
@@ -23,7 +24,7 @@ public:
         std::vector<std::string> written;   ///< The tables that the writer writes to.
         bool has_groups = false;            ///< The table `followed` has key groups.
         bool is_serial = false;             ///< The table `followed` is serial.
-        bool is_routine = false;            ///< Faults are mild, so no follower may need a second snapshot.
+        bool is_routine = false;            ///< Faults are mild, so a second snapshot fails the run.
         bool has_other_waiters = false;     ///< Other clients also watch keys or follow feeds.
     };
 

@@ -7,12 +7,14 @@
 namespace ashlar::sim {
 namespace {
 
-/// The time for all followers to catch up. The slowest sleeps for a minute and then reads a snapshot key by key.
+/// The time that followers get to catch up. The slowest follower sleeps for a minute and then reads a snapshot key by
+/// key.
 constexpr Duration quiet_within = seconds(900);
 constexpr Duration quiet_for = seconds(10);
-/// The time in which a write must reach all clients. It is far below a wait's 30 s timeout, but allows for polling.
+/// The time in which a write must reach all clients. It is far below the 30 s timeout of a long poll, but leaves time
+/// for clients that poll without waiting.
 constexpr Duration prompt_within = seconds(5);
-/// A replica keeps a subscription to writes for 40 s, and removes expired subscriptions every 10 s.
+/// A replica notifies a subscribed node of writes for 40 s, and removes expired subscriptions every 10 s.
 constexpr Duration subscriptions_gone_within = seconds(55);
 constexpr std::uint64_t probe_rounds = 4;
 
@@ -46,7 +48,8 @@ void FeedClients::wait_until_quiet() {
                                     restless->last_response()));
 }
 
-/// Compares each follower's copy with gets. The copies are saved first, so that read repair cannot help a follower.
+/// Compares each follower's copy of its table with what gets return. The copies are saved before the gets, because read
+/// repair could otherwise deliver a change that a follower had missed.
 void FeedClients::compare_copies(const std::vector<port::Table>& tables, const Ask& ask) {
     const std::deque<Follower> followers = followers_;
     for (const port::Table& one : tables) {
@@ -127,7 +130,8 @@ void FeedClients::check_idle_waits() {
     const Epoch epoch_before = newest_epoch();
     agenda.run(agenda.now() + quiet_for);
     const std::uint64_t calls = context_.calls - calls_before, messages = feed_messages() - messages_before;
-    // Allow extra calls for each new epoch, which ends all waits. A member of an older release limits waits to 1 s.
+    // Each new epoch ends all waits, so allow extra calls for it. Allow more if a member runs an older release, which
+    // limits each wait to 1 s.
     const std::uint64_t epochs = newest_epoch().value - epoch_before.value;
     const std::uint64_t allowed =
         (followers_.size() + watchers_.size()) * ((town_.storm->older == 0 ? 4 : 20) + 3 * epochs);

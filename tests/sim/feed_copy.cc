@@ -27,9 +27,9 @@ std::string FeedCopy::apply_answer(const OwnedAnswer& answer, const Call& call, 
     return problem.empty() ? check_caught_up(answer, call, is_first) : problem;
 }
 
-/// Checks that a follower that is told it has caught up has received all acknowledged writes. Writes that were in
-/// flight when a snapshot began or a change log was lost are exempt, because some replicas may record them only later.
-/// The comparison at the end of the run covers those writes.
+/// If the page says that the follower has caught up, checks that the follower has received all acknowledged writes.
+/// Writes that were in flight when a snapshot began or a change log was lost are exempt, because some replicas may
+/// record them only later. The comparison at the end of the run covers those writes.
 std::string FeedCopy::check_caught_up(const OwnedAnswer& page, const Call& call, bool is_first) {
     const port::Followed& followed = page.followed;
     if (is_first || followed.snapshot_begins) place_->complete_from = call.ended;
@@ -90,7 +90,8 @@ std::string FeedCopy::apply_page(const OwnedAnswer& page, FeedCounts& counts) {
     return followed.is_caught_up && snapshot ? "a page is marked as caught up during a snapshot" : "";
 }
 
-/// Checks that an error that clients do not retry is justified. A node with outdated metadata must not return one.
+/// Checks that a permanent error, which clients do not retry, has a real cause. A node must not return such an error
+/// merely because its cluster metadata is outdated.
 std::string FeedCopy::check_failure(const OwnedAnswer& answer) {
     const Error& error = answer.failure.error;
     const bool is_current = !place_ || answer.epoch >= place_->epoch;

@@ -59,9 +59,10 @@ private:
         Epoch epoch;                ///< The newest epoch in which a node has accepted one of the follower's calls.
         bool has_all_keys = false;  ///< Set once a snapshot has ended.
         std::optional<std::set<Bytes>> snapshot{};  ///< The keys delivered since the snapshot in progress began.
-        Instant complete_from{
-            0};  ///< Writes sent before this time may have overlapped a log gap or a snapshot, and are not checked.
-        std::uint64_t bridged = 0;  ///< The sum of the ends of the log gaps passed so far, to detect a new gap.
+        /// Writes sent before this time may have overlapped a gap in a change log or a snapshot, and are not checked.
+        Instant complete_from{0};
+        /// A checksum of the change log gaps that the position has skipped. It changes when another gap is skipped.
+        std::uint64_t bridged = 0;
     };
 
     std::string apply_page(const OwnedAnswer& page, FeedCounts& counts);

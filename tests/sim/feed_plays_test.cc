@@ -1,5 +1,5 @@
-// For each rule of watches and change feeds, a script (a play) with the order of events that makes the rule necessary.
-// The play must pass with the rule, and must fail the expected check when a planted bug breaks the rule.
+// Each rule of watches and change feeds has a script here (a "play") with the order of events that makes the rule
+// necessary. The script must pass with the rule, and must fail the expected check when an injected bug breaks the rule.
 //
 // Machines 0, 1 and 2 are the key's replicas, and 3 to 5 may join. ASHLAR_SIM_VERBOSE=1 prints every event.
 #include <gtest/gtest.h>
@@ -42,7 +42,7 @@ void deliver_late_writes(FeedStage& stage, const KeyStage::Places& places) {
     for (const std::size_t place : places) stage.deliver_late_write(place);
 }
 
-// Crashes and lost disks
+// Scripts with crashes and lost disks
 
 void two_replicas_crash(FeedStage& stage) {
     miss_first_record(stage);
@@ -83,7 +83,7 @@ void two_replicas_restart_and_then_crash(FeedStage& stage) {
     stage.restart({1, 2});
 }
 
-// Unreachable nodes
+// Scripts with unreachable nodes
 
 void a_write_quorum_is_silent(FeedStage& stage) {
     stage.put_at_quorum({0, 1});
@@ -107,7 +107,7 @@ void a_key_cannot_be_read_for_a_while(FeedStage& stage) {
     stage.follow_without({}, {});
 }
 
-// Rebalancing
+// Scripts with rebalancing
 
 void a_write_reaches_only_the_next_replicas(FeedStage& stage) {
     stage.change_ring(plan_of({"n3", "n4"}, {}, {"n1", "n2"}));
@@ -141,7 +141,7 @@ void two_replicas_part_and_then_crash(FeedStage& stage) {
     stage.restart({1, 2});
 }
 
-// Clients and operators
+// Scripts with actions of clients and operators
 
 void a_value_is_touched(FeedStage& stage) {
     stage.put({0, 1, 2});
@@ -174,7 +174,7 @@ struct FeedScript {
     Sabotage planted;
     void (*play)(FeedStage&);
     const char* anomaly;            ///< The beginning of the failure message that the bug must cause.
-    std::uint64_t later_snapshots;  ///< How many snapshots the correct code needs after the first.
+    std::uint64_t later_snapshots;  ///< How many further snapshots the follower needs without the bug.
     std::uint32_t newcomers = 0;
 };
 
@@ -209,9 +209,9 @@ const FeedScript feed_scripts[] = {
 };
 #undef SCRIPT
 
-class FeedPlay : public testing::TestWithParam<FeedScript> {};
+class ScriptedFeedScenario : public testing::TestWithParam<FeedScript> {};
 
-TEST_P(FeedPlay, PassesWithoutTheInjectedBug) {
+TEST_P(ScriptedFeedScenario, PassesWithoutTheInjectedBug) {
     FeedStage stage(GetParam().newcomers, Sabotage::none, is_verbose());
     GetParam().play(stage);
     const auto outcome = stage.end();
@@ -220,7 +220,7 @@ TEST_P(FeedPlay, PassesWithoutTheInjectedBug) {
     EXPECT_EQ(stage.counts().later_snapshots, GetParam().later_snapshots);
 }
 
-TEST_P(FeedPlay, FailsWithTheInjectedBug) {
+TEST_P(ScriptedFeedScenario, FailsWithTheInjectedBug) {
     FeedStage stage(GetParam().newcomers, GetParam().planted, is_verbose());
     GetParam().play(stage);
     const auto outcome = stage.end();
@@ -229,7 +229,7 @@ TEST_P(FeedPlay, FailsWithTheInjectedBug) {
     RecordProperty("anomaly", outcome.anomaly);
 }
 
-INSTANTIATE_TEST_SUITE_P(All, FeedPlay, testing::ValuesIn(feed_scripts),
+INSTANTIATE_TEST_SUITE_P(All, ScriptedFeedScenario, testing::ValuesIn(feed_scripts),
                          [](const auto& param) { return std::string(param.param.name); });
 
 void expect_clean_end(FeedStage& stage) {
@@ -238,7 +238,7 @@ void expect_clean_end(FeedStage& stage) {
     EXPECT_EQ(outcome.trouble, "");
 }
 
-TEST(Followers, ManyPendingFeedCallsNeitherDelayAWriteNorUseUpItsRateLimit) {
+TEST(FeedFollowers, ManyPendingFeedCallsNeitherDelayAWriteNorUseUpItsRateLimit) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     stage.alter_table("requests-a-second", "50");
     const Duration alone = stage.put({0, 1, 2});
@@ -247,7 +247,7 @@ TEST(Followers, ManyPendingFeedCallsNeitherDelayAWriteNorUseUpItsRateLimit) {
     expect_clean_end(stage);
 }
 
-TEST(Followers, GetARetryableErrorFromANodeThatHasNotLearnedOfTheRecreatedTable) {
+TEST(FeedFollowers, GetARetryableErrorFromANodeThatDoesNotKnowTheTableWasRecreated) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     stage.recreate_table({2});
     EXPECT_EQ(stage.call(stage.follower(), 3).failure.error.code, Code::conflict);
@@ -258,7 +258,7 @@ TEST(Followers, GetARetryableErrorFromANodeThatHasNotLearnedOfTheRecreatedTable)
 
 /// Machine 3 is not notified of a write. It then serves a second follower, which has already received the write from
 /// another machine. Machine 3 must not conclude that the first follower is up to date too.
-TEST(Followers, ReceiveAWriteEvenIfItsNotificationWasLost) {
+TEST(FeedFollowers, ReceiveAWriteEvenIfItsNotificationWasLost) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     const Duration wait = milliseconds(100);
     stage.call(stage.follower(), 3, wait);
@@ -273,7 +273,7 @@ TEST(Followers, ReceiveAWriteEvenIfItsNotificationWasLost) {
 
 /// A feed writes a value back to replicas that lack it, and each such write is logged as a change. If the write-back to
 /// a full disk were repeated, the follower would receive the key forever.
-TEST(Followers, ReceiveAWriteOnlyOnceWhileAReplicaHasAFullDisk) {
+TEST(FeedFollowers, ReceiveAWriteOnlyOnceWhileAReplicaHasAFullDisk) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     stage.at(1).exhaust_disk();
     stage.wait(seconds(10));
@@ -291,7 +291,7 @@ TEST(Followers, ReceiveAWriteOnlyOnceWhileAReplicaHasAFullDisk) {
     expect_clean_end(stage);
 }
 
-TEST(Followers, ReplicasSendNoFeedMessagesToASubscribedNodeThatIsDown) {
+TEST(FeedFollowers, ReplicasSendNoFeedMessagesToASubscribedNodeThatIsDown) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     stage.call(stage.follower(), 2, milliseconds(100));
     stage.at(2).crash(Loss::nothing);
@@ -314,13 +314,13 @@ KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {
     return stage.end();
 }
 
-TEST(SerialFeedPlay, ASnapshotOmitsAnUncommittedWrite) {
+TEST(SerialTableFeed, ASnapshotOmitsAnUncommittedWrite) {
     const auto outcome = snapshot_meets_unfinished_write(Sabotage::none);
     EXPECT_EQ(outcome.anomaly, "");
     EXPECT_EQ(outcome.trouble, "");
 }
 
-TEST(SerialFeedPlay, DetectsAnInjectedBugThatPutsAnUncommittedWriteInASnapshot) {
+TEST(SerialTableFeed, DetectsAnInjectedBugThatPutsAnUncommittedWriteInASnapshot) {
     const auto outcome = snapshot_meets_unfinished_write(Sabotage::deliver_scanned_value);
     EXPECT_TRUE(outcome.anomaly.starts_with("no order explains")) << "the anomaly is: " << outcome.anomaly;
     EXPECT_EQ(outcome.trouble, "");

@@ -8,7 +8,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// The time in which a wait must react to an event. It is far shorter than the wait's own timeout.
+/// The time in which a waiting call must return after an event. It is far shorter than the call's own timeout.
 constexpr Duration stage_promptness = seconds(3);
 
 }  // namespace
@@ -37,7 +37,7 @@ OwnedOrder FeedStage::order_of(port::Call call) const {
     return order;
 }
 
-/// Sends a request and waits for the response. After the time `most`, the request counts as lost.
+/// Sends a request and waits for the response. The request counts as lost if none arrives within `most`.
 OwnedAnswer FeedStage::ask(Machine& machine, const OwnedOrder& order, Duration most) {
     const auto answer = std::make_shared<std::optional<OwnedAnswer>>();
     machine.send(order, [answer](const OwnedAnswer& given) { *answer = given; });

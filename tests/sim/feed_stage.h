@@ -35,9 +35,9 @@ public:
     /// From now on, drops the messages by which replicas notify waiting nodes of a write.
     void lose_notices() { loses_notices_ = true; }
 
-    /// Starts a watcher, which gets a mark (the position from which to wait for writes) and then reads the key.
+    /// Starts a watcher, which gets the position from which to wait for writes and then reads the key.
     void begin_watch();
-    /// Lets the watcher wait from its mark, and checks that it has read the latest put within a few seconds.
+    /// Lets the watcher wait from its position, and checks that it has read the latest put within a few seconds.
     void continue_watch();
     /// Revokes a user's read permission during a wait. Checks that the wait ends and that the next call is refused.
     void revoke_during_wait(port::Call call);

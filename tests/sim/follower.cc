@@ -82,7 +82,8 @@ void Follower::handle_answer(const OwnedAnswer& answer, Instant began, bool wait
     if (habits_.keeps_up && copy_.has_position() && answer.followed.snapshot_begins && !context_.may_have_lost_a_log())
         problem = "it has kept up, but is given a second snapshot";
     if (habits_.limit != 0 && answer.items.size() > habits_.limit) problem = "a page exceeds the limit";
-    // Only a call that does not wait must return all acknowledged writes, because notifications may still be in flight.
+    // Expect all acknowledged writes only from a call that does not wait. A waiting call relies on notifications, which
+    // may still be in flight.
     FeedCopy::Call call{began, now, {}};
     if (!waits) call.writes = context_.acknowledged;
     if (problem.empty()) problem = copy_.apply_answer(answer, call, context_.counts);

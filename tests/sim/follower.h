@@ -12,7 +12,7 @@ namespace ashlar::sim {
 
 class Follower {
 public:
-    /// How the follower behaves. A rate of N means once in N calls, and 0 means never.
+    /// How the follower behaves. Each rate below is given as N for once in N calls, and 0 means never.
     struct Habits {
         std::uint32_t limit = 0;
         Duration wait{0};
@@ -57,7 +57,7 @@ private:
     SeededRandom random_;
     Machine* machine_ = nullptr;
     bool is_stopped_ = false;
-    std::optional<Instant> caught_up_at_;  ///< Set if the last page was caught up with no node unreachable.
+    std::optional<Instant> caught_up_at_;  ///< Set if the last page reported "caught up" and no unreachable node.
     Instant last_delivery_{0};
     std::string last_response_ = "none";
 };

@@ -9,7 +9,8 @@ namespace ashlar::sim {
 void GossipAudit::record(const wire::RosterEntry& self) {
     History& history = histories_[{self.node, self.incarnation}];
     history.is_reused = history.is_reused || self.heartbeat < history.last;
-    // If the node sent two heartbeats since the last call, record its accusations for the skipped one too.
+    // If the node has sent two heartbeats since the last call, record the nodes that it reports as unreachable for both
+    // heartbeats.
     if (self.heartbeat == history.last + 2)
         for (NodeId accused : self.accuses) history.accusations.insert({history.last + 1, accused});
     history.last = self.heartbeat;

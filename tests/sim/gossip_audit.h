@@ -15,8 +15,9 @@ class GossipAudit {
 public:
     /// Records what a node announces about itself. Call it after every step of the node.
     void record(const wire::RosterEntry& self);
-    /// Describes an error in what `observer` believes: a heartbeat that a peer never sent, or an accusation (a report
-    /// that a node is unreachable) that it knows to be withdrawn but still counts. Call it after an event loop turn.
+    /// Returns a description of an error in what `observer` believes about its peers, if there is any. It is an error
+    /// to know a heartbeat that a peer never sent, or to keep counting an accusation (a report that a node is
+    /// unreachable) that is known to be withdrawn. Call this after an iteration of the event loop.
     std::optional<std::string> check(const member::Members& observer, Instant now);
 
 private:
@@ -28,7 +29,7 @@ private:
     struct Observer {
         Instant next{0};
         /// For each pair of accuser and accused, the number of consecutive checks in which the observer still counted a
-        /// withdrawn accusation. Once is normal, because a node updates its accusers only four times a second.
+        /// withdrawn accusation. A count of 1 is normal, because a node recounts accusations only four times a second.
         std::map<std::pair<NodeId, NodeId>, int> times_withdrawn;
     };
     std::map<std::pair<NodeId, std::uint32_t>, History> histories_;

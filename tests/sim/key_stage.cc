@@ -97,7 +97,7 @@ bool KeyStage::wait_until(Duration most, const std::function<bool()>& is_so) {
     return is_so();
 }
 
-// Messages
+// Control of messages
 
 bool KeyStage::intercepts(std::size_t to, const wire::Sender& sender, const wire::Message& message) {
     const auto machine = std::ranges::find(machines_, sender.node, [](const auto& one) { return one->node_id(); });
@@ -145,7 +145,7 @@ void KeyStage::copy(std::size_t from, std::size_t to) {
     wait(milliseconds(100));
 }
 
-// The ring
+// Control of ring changes
 
 OwnedAnswer KeyStage::administer(port::AdminRequest order) {
     const auto answer = std::make_shared<std::optional<OwnedAnswer>>();
@@ -191,7 +191,7 @@ void KeyStage::let_move(Move until) {
                 static_cast<int>(move_at(driver())));
 }
 
-// Machines
+// Control of machines
 
 void KeyStage::start_all() {
     // Try repeatedly: if a node refuses to start, its disk is replaced and the next attempt starts a new node.

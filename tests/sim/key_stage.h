@@ -35,8 +35,7 @@ public:
         std::uint64_t trace_hash = 0;
     };
 
-    // Messages
-    /// Delivers the last write to this machine that holds_back() has withheld.
+    /// Delivers the last write that holds_back() has withheld from the machine at `place`.
     void deliver_late_write(std::size_t place);
     /// Lets anti-entropy run among these machines for a full round.
     void compare(const Places& among);
@@ -48,7 +47,6 @@ public:
     /// Lets the key's partition move up to the stage `until`. Returns when it gets there, or after a timeout.
     void let_move(Move until);
 
-    // Machines
     Machine& at(std::size_t place) { return *machines_[place]; }
     /// Starts the machines that are down, and gives the others time to notice.
     void start_all();

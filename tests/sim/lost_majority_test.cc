@@ -13,7 +13,7 @@
 namespace ashlar::sim {
 namespace {
 
-/// What the force-removed nodes do.
+/// What the force-removed nodes do while the survivors recover.
 enum class Others : std::uint8_t {
     are_down,          ///< They are down, and start again later.
     go_on,             ///< They keep serving as the majority, behind a network partition.
@@ -96,8 +96,8 @@ private:
         stage_.wait(seconds(20));
     }
 
-    /// Lets the cut-off majority keep working, so that it gets a higher epoch than the survivors' next changes would
-    /// reach, and collects hints for the survivors.
+    /// Lets the cut-off majority keep working. It thereby reaches a higher epoch than the survivors would reach by
+    /// ordinary changes, and stores hints for the survivors.
     void let_others_go_on() {
         const std::size_t first = lost_.front();
         for (int i = 0; i < 20; ++i) stage_.create_table(first, kit::text("theirs-", i));
@@ -188,7 +188,7 @@ struct Named {
 
 class LostMajority : public testing::TestWithParam<Named> {};
 
-TEST_P(LostMajority, RecoverySucceedsAndAnInjectedBugIsDetected) {
+TEST_P(LostMajority, RecoverySucceedsWithCorrectCodeAndFailsWithTheInjectedBug) {
     const char* given = std::getenv("ASHLAR_SIM_SEEDS");
     const std::uint64_t seeds = given == nullptr ? 2 : std::strtoull(given, nullptr, 10);
     for (std::uint64_t seed = 1; seed <= seeds; ++seed)
@@ -209,8 +209,9 @@ INSTANTIATE_TEST_SUITE_P(
                     Named{"both_sides_recover", {5, 2, Others::recover_too}, Sabotage::take_removed_state}),
     [](const auto& param) { return std::string(param.param.name); });
 
-/// Only n4 accepts a Paxos proposal of n0, which then dies. n1 gets another value decided, and n4 hears of the decision
-/// but not of that value. Returns whether n4 still ends up with the same metadata as n1.
+/// Runs two competing Paxos proposals. Only n4 accepts the proposal of n0, which then dies. The proposal of n1 is
+/// chosen, and n4 learns that a value was chosen but never receives that value with the proposal. Returns whether n4
+/// still ends up with the same metadata as n1.
 bool agrees_after_two_ballots(Sabotage sabotage) {
     SplitStage stage(5, 6, sabotage);
     stage.intercepts = [&stage](std::size_t to, NodeId from, const wire::Message& message) {
@@ -225,7 +226,7 @@ bool agrees_after_two_ballots(Sabotage sabotage) {
     return stage.at(4).agreed() == stage.at(1).agreed();
 }
 
-TEST(Decisions, ANodeDoesNotApplyADecisionToTheValueItAcceptedInAnotherBallot) {
+TEST(MetadataPaxos, ANodeThatAcceptedALosingProposalDoesNotMistakeItForTheChosenValue) {
     EXPECT_TRUE(agrees_after_two_ballots(Sabotage::none));
     EXPECT_FALSE(agrees_after_two_ballots(Sabotage::decide_other_ballot));
 }

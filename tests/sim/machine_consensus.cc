@@ -1,4 +1,4 @@
-// The part of Machine that plants bugs in consensus and in the recovery from a lost majority.
+// The part of Machine that injects bugs into consensus and into the recovery from a lost majority.
 #include "machine.h"
 
 namespace ashlar::sim {

@@ -1,4 +1,4 @@
-// The part of Machine that loads the files of the change logs, and plants bugs in watches and change feeds.
+// The part of Machine that loads the files of the change logs, and injects bugs into watches and change feeds.
 #include <algorithm>
 
 #include "access/guard.h"
@@ -12,7 +12,7 @@ namespace {
 
 const std::string seal_path = "feed/seal";
 
-/// Changes a feed position so that it claims that the node's change log was read completely.
+/// Changes a feed position to claim that the follower has read the whole change log of `node`.
 void pretend_read(feed::Position& position, NodeId node) {
     auto log = std::ranges::lower_bound(position.logs, node, {}, &feed::LogCursor::node);
     if (log == position.logs.end() || log->node != node) log = position.logs.insert(log, feed::LogCursor{node});
@@ -143,7 +143,7 @@ bool Machine::bends_feed_read(const port::Peer& to, const wire::Message& message
     return true;
 }
 
-/// Injected bugs: remembers the keys whose last write must be missing from the change log, for bend_log() to hide.
+/// Records the keys whose last write an injected bug omits from the change log. bend_log() then hides these keys.
 void Machine::bend_recording(const Write& write) {
     if (!up()) return;
     const Sabotage bug = recipe_.sabotage;

@@ -1,4 +1,4 @@
-// The part of Machine that plants bugs in lists, in the repair of key groups, and in touches.
+// The part of Machine that injects bugs into the listing and repair of key groups, and into touches (TTL extensions).
 #include <utility>
 
 #include "kit/entry.h"
@@ -7,7 +7,7 @@
 namespace ashlar::sim {
 
 /// Guesses whether every version in the entry had its TTL extended by a touch. Simulated clients write TTLs of whole
-/// milliseconds, whereas a touch almost always results in a fraction.
+/// milliseconds, whereas an extended TTL almost never is a whole number of milliseconds.
 bool Machine::is_touched(View entry) {
     bool any = false;
     kit::EntryWalk walk(kit::without_records(entry));

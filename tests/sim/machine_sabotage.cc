@@ -1,4 +1,4 @@
-// The part of Machine that plants bugs, mostly in rebalancing, by changing what a node receives, sends and stores.
+// The part of Machine that injects bugs, mostly into rebalancing, by changing what a node receives, sends and stores.
 #include <algorithm>
 #include <cstdlib>
 #include <utility>
@@ -22,7 +22,8 @@ const port::RingSpan& span_at(const port::RingMove& move, Token token) {
     return *found;
 }
 
-/// Raises a request's epoch, `asked`, to the one that the token's partition requires. Returns whether it was lower.
+/// Raises a request's epoch, `asked`, to the epoch that the token's partition requires. Returns whether `asked`
+/// changed.
 bool raise(Epoch& asked, const ledger::Agreed& agreed, Token token) {
     const Epoch term = agreed.move.any() ? span_at(agreed.move, token).term : agreed.epoch();
     if (term <= asked) return false;
@@ -51,7 +52,7 @@ void Machine::bend(wire::Message& message) {
                     if (agreed.move.former.back().ring.member(entry.node) != nullptr) entry.joint_proven = entry.epoch;
             return;
         case Sabotage::release_early:
-            // Pretend that all peers already know the next epochs, even a peer that is cut off before it learns them.
+            // Pretend that every peer already knows the next three epochs, even if it is cut off and cannot learn them.
             if (auto* delta = std::get_if<wire::GossipDelta>(&message))
                 for (wire::RosterEntry& entry : delta->entries)
                     if (entry.epoch.value != 0) entry.epoch = std::max(entry.epoch, Epoch{agreed.epoch().value + 3});
@@ -88,7 +89,9 @@ void Machine::bend(wire::Message& message) {
     }
 }
 
-/// Injected bugs: notes reads, and makes the reply to a read from an old epoch claim that the replica has all data.
+/// Alters an outgoing message for two injected bugs. One makes the reply to a read from an old epoch claim that the
+/// replica has all data. For the other, the reads that precede an overwrite are recorded, so that their results can be
+/// hidden.
 const wire::Message& Machine::bend_answer(const wire::Message& message, wire::Message& room) {
     if (const auto* ask = std::get_if<wire::ReadRequest>(&message); ask && skips_read_) unread_.insert(ask->ref.value);
     const auto* answer = std::get_if<wire::ReadResponse>(&message);
@@ -152,7 +155,7 @@ void Machine::bend(port::Request& order) {
     if (let_in_.contains(use)) order.user = nullptr;
 }
 
-/// Plants the bugs that change the meaning of an admin call.
+/// Injects the bugs that change the meaning of an admin call.
 void Machine::bend(port::AdminRequest& order) {
     if (recipe_.sabotage == Sabotage::inherit_rights) {
         if (const auto* drop = order.call.as<port::DropTable>())

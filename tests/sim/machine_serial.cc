@@ -121,8 +121,8 @@ void Machine::forget_at_start() {
     if (!ledger_->store_now(state)) std::abort();
 }
 
-/// Injected bug: lets a node keep its ID and cluster metadata when its disk is replaced. It still forgets which Paxos
-/// rounds it has promised.
+/// Injected bug: lets a node keep its ID and cluster metadata when its disk is replaced, although it forgets its Paxos
+/// promises.
 void Machine::keep_id() {
     if (recipe_.sabotage != Sabotage::vote_when_wiped && recipe_.sabotage != Sabotage::keep_id_when_wiped) return;
     kept_ledger_ = ledger_->state();

@@ -1,5 +1,5 @@
-// The part of Machine that reports pauses to the node, as the host does, and plants bugs in the report of slow
-// requests.
+// The part of Machine that tells the node when its event loop has stalled, as the real host does, and injects bugs into
+// the report of slow requests.
 #include "machine.h"
 #include "request/coordinator/slow_requests.h"
 

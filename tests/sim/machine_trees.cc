@@ -8,8 +8,9 @@
 
 namespace ashlar::sim {
 
-/// Whether to check this node's Merkle trees. Injected bugs outside the trees are left for other checks to find. A
-/// damaged disk is skipped too, because the check's scan would find corrupt blocks that the node must find by itself.
+/// Whether to check this node's Merkle trees. They are not checked under an injected bug that concerns something else,
+/// which another check must find. Nor are they checked on a damaged disk, because the check's scan would discover
+/// corrupt blocks that the node must find by itself.
 bool Machine::audits_trees() const {
     const Sabotage bug = recipe_.sabotage;
     return !rotten_ && !has_lost_silently_ &&
@@ -31,7 +32,8 @@ void Machine::audit_said(NodeId to, const wire::Message& message) {
     if (problem) reports_.complain(*problem);
 }
 
-/// Fails the run if the node wrongly reports lost keys. Skipped after a clock went back, when purges resemble losses.
+/// Fails the run if the node reports lost keys although it has lost none. The check is skipped after the node's clock
+/// has gone back, because purged keys may then look like lost keys.
 void Machine::audit_reported_losses() {
     if (has_clock_fallen_) return;
     const std::int64_t lost = engine_host_->meter().value("repair_lost_keys");
@@ -53,11 +55,13 @@ void Machine::bend_tracking(node::Parts& parts) {
     if (bug != Sabotage::skip_first_write && bug != Sabotage::ignore_overflow) return;
     bent_tracking_ = std::make_unique<BentTracking>(*parts.engine, bug, parts.limits.tracked_keys_most);
     parts.engine = bent_tracking_.get();
-    // The wrapper got the lowered limit on tracked keys. Give the node the default, so that it misses the overflow.
+    // Give the node a higher limit on tracked keys than the wrapper has, so that the node does not notice when the
+    // wrapper skips the keys beyond its limit.
     if (bug == Sabotage::ignore_overflow) parts.limits.tracked_keys_most = port::Limits{}.tracked_keys_most;
 }
 
-/// Injected bug: keeps the changed Merkle tree leaves for saving, although the engine has not synced their writes.
+/// Injected bug: takes the changed Merkle tree leaves in order to save them, although the engine has not yet synced the
+/// writes that they cover.
 void Machine::remember_trees() {
     if (recipe_.sabotage != Sabotage::save_unsynced) return;
     bool has_more = false;

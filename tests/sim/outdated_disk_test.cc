@@ -40,8 +40,8 @@ public:
     }
 
     /// Writes the key, takes a disk image of the running machines in `copied`, removes the key, and waits until all
-    /// replicas have purged its tombstone. The copied machines coordinate no write, so their write counters do not
-    /// reveal a rollback.
+    /// replicas have purged its tombstone. The copied machines coordinate no write, so a later rollback to the image
+    /// cannot be detected from their version counters.
     void purge_after_an_image(const Places& copied = {2}) {
         put(0, "personal data");
         wait(seconds(1));
@@ -68,7 +68,8 @@ public:
         stop_victim();
         const NodeId before = victim().node_id();
         victim().roll_back_folder("engine");
-        // Anti-entropy must not repair the engine before the put. It may run only if the victim has a new node ID.
+        // Stop anti-entropy, so that it cannot repair the engine before the put. It is allowed again only if the victim
+        // has detected the rollback and returned with a new node ID.
         stop_anti_entropy();
         start_all();
         is_open_ = victim().node_id() != before;
@@ -120,12 +121,12 @@ Values after_a_quiet_replica_went_back(Sabotage sabotage) {
     return values;
 }
 
-TEST(QuietReplica, ARolledBackDiskDoesNotResurrectAPurgedKey) {
+TEST(RolledBackReplica, ARolledBackDiskDoesNotResurrectAPurgedKey) {
     EXPECT_EQ(after_a_quiet_replica_went_back(Sabotage::none), Values{});
     EXPECT_EQ(after_a_quiet_replica_went_back(Sabotage::trust_old_copy), Values{"personal data"});
 }
 
-TEST(QuietReplica, ARolledBackNodeStopsServingOnceItReachesTheOtherMembers) {
+TEST(RolledBackReplica, ARolledBackNodeStopsServingOnceItReachesTheOtherMembers) {
     DiskStage stage;
     stage.purge_after_an_image();
     stage.victim().roll_back();
@@ -146,7 +147,7 @@ void start_all_others(DiskStage& stage) {
     stage.wait(seconds(5));
 }
 
-TEST(QuietReplica, ARolledBackDiskDoesNotResurrectAPurgedKeyAfterAllNodesLosePower) {
+TEST(RolledBackReplica, ARolledBackDiskDoesNotResurrectAPurgedKeyAfterAllNodesLosePower) {
     DiskStage stage;
     const NodeId before = stage.victim().node_id();
     stage.purge_after_an_image();
@@ -197,7 +198,7 @@ TEST_P(StartsFirstAfterAPowerFailure, ARolledBackNodeIsStoppedByTheFirstMemberTh
 
 INSTANTIATE_TEST_SUITE_P(Starts, StartsFirstAfterAPowerFailure, testing::Values(1, 3));
 
-TEST(TwoQuietReplicas, TwoRolledBackNodesThatSawOnlyEachOtherStopServingWhenAMemberReturns) {
+TEST(TwoRolledBackReplicas, StopServingOnceAnUpToDateMemberReturnsAlthoughTheyConfirmedEachOther) {
     DiskStage stage;
     stage.at(1).heal();
     stage.purge_after_an_image({1, 2});
@@ -216,7 +217,7 @@ TEST(TwoQuietReplicas, TwoRolledBackNodesThatSawOnlyEachOtherStopServingWhenAMem
     EXPECT_FALSE(stage.has_key(0));
 }
 
-TEST(AllNodes, ANodeWhoseDiskIsOnlySecondsOlderThanTheOthersKeepsItsIdAndServes) {
+TEST(ClusterWidePowerFailure, ANodeWhoseDiskWasRolledBackByOnlySecondsKeepsItsIdAndServes) {
     DiskStage stage;
     const NodeId before = stage.victim().node_id();
     stage.put(0, "tea");
@@ -240,7 +241,7 @@ TEST(AllNodes, ANodeWhoseDiskIsOnlySecondsOlderThanTheOthersKeepsItsIdAndServes)
     EXPECT_EQ(stage.victim().node_id(), before);
 }
 
-TEST(OneFolder, AWriteAfterARollbackOfTheEngineDirectoryErasesNoSibling) {
+TEST(PartialDiskRollback, AWriteAfterARollbackOfTheEngineDirectoryErasesNoSibling) {
     DiskStage honest;
     honest.add_after_the_engine_went_back();
     EXPECT_EQ(honest.get(), (Values{"milk", "sugar", "tea"}));
@@ -251,7 +252,7 @@ TEST(OneFolder, AWriteAfterARollbackOfTheEngineDirectoryErasesNoSibling) {
     EXPECT_EQ(careless.get(), (Values{"sugar", "tea"}));
 }
 
-TEST(OneFolder, RolledBackNodeMetadataIsRejectedEvenIfNoMemberAnswers) {
+TEST(PartialDiskRollback, RolledBackNodeMetadataIsRejectedEvenIfNoMemberAnswers) {
     DiskStage stage;
     const NodeId before = stage.victim().node_id();
     stage.stop_victim();

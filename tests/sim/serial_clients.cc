@@ -43,7 +43,8 @@ void SerialClients::rest(std::size_t home) {
     town_.agenda.in(up_to(random_.one_in(3) ? milliseconds(5) : think_), [this, home] { act(home); });
 }
 
-/// Picks a key. A key with too many calls or unknown outcomes to check is replaced by a new one.
+/// Picks a key. A key whose history has grown too long for the linearizability check, or has too many unknown outcomes,
+/// is replaced by a new key.
 SerialClients::Key& SerialClients::pick_key() {
     std::vector<Key*>& among = random_.one_in(4) ? cold_ : hot_;
     Key*& key = among[random_.below(among.size())];
@@ -284,7 +285,8 @@ void SerialClients::check_service(const Machine& machine, const std::function<Ow
     std::vector<std::string> names{"beside a fast client"};
     const Duration lead = seconds(30) + up_to(random_.one_in(2) ? seconds(30) : seconds(86'400));
     for (std::size_t i = 0; i <= serial::KeyChanges::records_max; ++i) {
-        // The client's clock is `lead` ahead, but only 30 s if the purge cutoff is in the future, or the put fails.
+        // This client's clock is `lead` ahead. If the purge cutoff is in the future, use only 30 s, because the put
+        // would otherwise fail.
         const bool is_kept_out = machine.wall() < machine.agreed().purged_before;
         serves(port::Call::put, names.front(), is_kept_out ? seconds(30) : lead);
     }

@@ -30,7 +30,7 @@ bool SerialHistory::search(const State& state) {
                (call.finds == SerialCall::Finds::anything ||
                 (call.finds == SerialCall::Finds::expected) == (call.expected == state.value));
     };
-    // Place a read that matches the current value first. It changes nothing, so no backtracking is needed.
+    // If a read matches the current value, order it next. A read changes nothing, so this choice needs no backtracking.
     for (std::size_t i = 0; i < calls_.size() && calls_[i].begin <= first_over->end; ++i)
         if (!calls_[i].writes && fits(i)) return search(after(i));
     for (std::size_t i = 0; i < calls_.size() && calls_[i].begin <= first_over->end; ++i)

@@ -1,9 +1,11 @@
-// For each rule of the serial protocol, a script (a play) with the order of events that makes the rule necessary.
-// SerialStage checks that the result is linearizable. Each play must pass with its rule and fail without it.
+// Each rule of the serial protocol has a script here (a "play") with the order of events that makes the rule necessary.
+// SerialStage checks that the result is linearizable. Each script must pass with its rule and fail without it.
 //
 // The first argument of a request says which messages arrive. {0, {1}} means that machine 0 leads and reaches only
-// machine 1, and {0, {1}, {}} that it reads from 1 but its write reaches no other machine. In the second argument of a
-// write, {2, 1} stores 2 if the value is 1, and {0} removes the key. ASHLAR_SIM_VERBOSE=1 prints every event.
+// machine 1. {0, {1}, {}} means that its read reaches machine 1, but its write reaches no other machine.
+//
+// In the second argument of a write, {2, 1} stores 2 if the value is 1, and {0} removes the key. ASHLAR_SIM_VERBOSE=1
+// prints every event.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -19,7 +21,7 @@ namespace {
 using Move = SerialStage::Move;
 const SerialStage::Places everybody{0, 1, 2, 3, 4, 5};
 
-// Disks
+// Scripts with power failures and lost disks
 
 void all_lose_power(SerialStage& stage) {
     stage.write({0, everybody}, {1});
@@ -43,8 +45,8 @@ void overtake_the_leader(SerialStage& stage) {
     stage.write({2, {1}}, {2, 1});
 }
 
-/// Lets machine 0 write under its old ballot. A read of another key first makes machine 1 record on disk how high its
-/// Paxos promises may go. Otherwise machine 1 would refuse the write for lack of that record, and hide the bug.
+/// Lets machine 0 write under its old ballot. It first reads another key, which makes machine 1 store an upper bound
+/// for its Paxos promises on disk. Without that bound, machine 1 would refuse the write anyway and so hide the bug.
 void let_the_old_leader_write(SerialStage& stage) {
     stage.get_another({0, {1}});
     stage.write({0, {1}}, {3, 1});
@@ -80,7 +82,7 @@ void an_empty_owner_is_read(SerialStage& stage) {
     stage.get({0, {1}});
 }
 
-// Leaders
+// Scripts with competing leaders
 
 void the_old_leader_writes_after_a_read(SerialStage& stage) {
     stage.write({0, everybody}, {1});
@@ -116,7 +118,7 @@ void the_earlier_of_two_unfinished_writes_is_copied(SerialStage& stage) {
     stage.get({2, {1}});
 }
 
-// Moves
+// Scripts with rebalancing
 
 /// Writes the value 1, and begins to move the key from the replicas 0, 1 and 2 to 0, 3 and 4, which get a copy.
 void begin_move(SerialStage& stage) {
@@ -198,7 +200,7 @@ void a_former_owner_returns_with_a_later_write(SerialStage& stage) {
     stage.compare(everybody);
 }
 
-// Late messages and clocks
+// Scripts with late messages and wrong clocks
 
 void a_write_arrives_after_the_purge(SerialStage& stage) {
     stage.write({0, {1}}, {1});
@@ -299,38 +301,38 @@ SerialStage::Outcome perform(void (*play)(SerialStage&), Sabotage planted, Seria
     return stage.end();
 }
 
-class SerialPlay : public testing::TestWithParam<Staged> {};
+class ScriptedSerialScenario : public testing::TestWithParam<Staged> {};
 
-TEST_P(SerialPlay, IsLinearizableWithoutTheInjectedBug) {
+TEST_P(ScriptedSerialScenario, IsLinearizableWithoutTheInjectedBug) {
     const auto outcome = perform(GetParam().play, Sabotage::none, GetParam().cast);
     EXPECT_EQ(outcome.anomaly, "");
     EXPECT_EQ(outcome.trouble, "");
 }
 
-TEST_P(SerialPlay, IsNotLinearizableWithTheInjectedBug) {
+TEST_P(ScriptedSerialScenario, IsNotLinearizableWithTheInjectedBug) {
     const auto outcome = perform(GetParam().play, GetParam().planted, GetParam().cast);
     EXPECT_NE(outcome.anomaly, "");
     EXPECT_EQ(outcome.trouble, "");
     RecordProperty("anomaly", outcome.anomaly);
 }
 
-INSTANTIATE_TEST_SUITE_P(All, SerialPlay, testing::ValuesIn(staged),
+INSTANTIATE_TEST_SUITE_P(All, ScriptedSerialScenario, testing::ValuesIn(staged),
                          [](const auto& param) { return std::string(param.param.name); });
 
-TEST(SerialPlays, EveryMistakeInTheProtocolModelHasAScriptedTest) {
+TEST(SerialScripts, EveryMistakeInTheProtocolModelHasAScriptedTest) {
     ASSERT_EQ(std::size(staged) + 1, winner::mistake_names.size());
     for (std::size_t i = 0; i < std::size(staged); ++i) EXPECT_EQ(static_cast<std::size_t>(staged[i].of_model), i + 1);
 }
 
 /// Two safeguards keep a node with an empty disk from voting: it has a new ID, and it waits for a new epoch. The bug
 /// `vote_when_wiped` removes both. `keep_id_when_wiped` removes only the first, so it must be harmless.
-TEST(SerialPlays, AWipedNodeThatKeepsItsIdStillDoesNotVoteBeforeANewEpoch) {
+TEST(SerialScripts, AWipedNodeThatKeepsItsIdStillDoesNotVoteBeforeANewEpoch) {
     const auto outcome = perform(the_witness_loses_its_disk, Sabotage::keep_id_when_wiped);
     EXPECT_EQ(outcome.anomaly, "");
     EXPECT_EQ(outcome.trouble, "");
 }
 
-TEST(SerialPlays, RunningAScriptTwiceProducesTheSameTrace) {
+TEST(SerialScripts, RunningAScriptTwiceProducesTheSameTrace) {
     const auto first = perform(the_witness_is_set_back, Sabotage::none);
     EXPECT_EQ(perform(the_witness_is_set_back, Sabotage::none).trace_hash, first.trace_hash);
 }

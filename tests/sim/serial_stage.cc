@@ -21,7 +21,7 @@ SerialStage::SerialStage(Cast cast, Sabotage sabotage, bool verbose) : KeyStage(
     if (!read({0, all()})) complain("the table is not served");
 }
 
-// Messages
+// Control of messages
 
 bool SerialStage::holds_back(std::size_t from, std::size_t to, const wire::Message& message) {
     const bool leads = via_ && via_->leader == from;
@@ -49,7 +49,7 @@ void SerialStage::purge() {
     comparing_.clear();
 }
 
-// Clients
+// Client requests
 
 OwnedAnswer SerialStage::ask(const Via& via, OwnedOrder order) {
     order.table = table;

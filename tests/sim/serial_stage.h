@@ -37,12 +37,11 @@ public:
     /// Reads a snapshot from the change feed, and records the delivered value of the key as a read.
     void read_snapshot(const Via& via);
     void write(const Via& via, const Write& write);
-    /// Sends the write marked as a retry, and returns its first attempt, which arrive() can deliver later.
+    /// Sends a retry of the write. Returns the write's first attempt, unsent, so that arrive() can deliver it later.
     OwnedOrder repeat(const Via& via, const Write& write);
     /// Delivers a late first attempt, whose answer is ignored.
     void arrive(const Via& via, const OwnedOrder& first_try);
 
-    // Messages
     /// Lets anti-entropy and compaction run until every replica has purged the key's tombstone.
     void purge();
     /// From now on, these machines still vote on changes of the cluster metadata, but do not learn the outcomes.

@@ -108,7 +108,7 @@ TEST(SlowRequests, ASlowReplicaDiskIsNotReportedAsNetworkDelay) {
     }
 }
 
-TEST(SlowRequests, ASpeculativeReadBlamesTheUnresponsiveReplicaAndNotTheOneThatAnswered) {
+TEST(SlowRequests, ASpeculativeReadIsAttributedToTheUnresponsiveReplica) {
     for (const Sabotage bug : {Sabotage::none, Sabotage::blame_helper}) {
         SlowStage stage(2, bug);
         stage.create_table(false);
@@ -139,7 +139,7 @@ TEST(SlowRequests, KeysAreHiddenFromAUserWhoseReadPermissionWasRevoked) {
     }
 }
 
-TEST(SlowRequests, EachRequestCountsOnceEvenIfItIsForwardedOrABatch) {
+TEST(SlowRequests, AForwardedOrBatchedRequestIsCountedOnlyOnce) {
     SlowStage stage(4);
     stage.create_table(false);
     for (std::size_t place = 0; place < stage.size(); ++place) stage.at(place).slow_disk(milliseconds(50));
@@ -171,7 +171,7 @@ TEST(SlowRequests, ARequestThatTimesOutNamesTheReplicaThatItWaitedFor) {
     EXPECT_EQ(report.groups.front().failed, report.groups.front().count);
 }
 
-TEST(SlowRequests, AResponseThatArrivesAfterTheReadEndedIdentifiesTheSlowLink) {
+TEST(SlowRequests, ASlowLinkIsIdentifiedFromAResponseThatArrivesAfterTheReadHasEnded) {
     SlowStage stage(2);
     stage.create_table(false);
     stage.network().slow(1, 0, milliseconds(300));

@@ -7,7 +7,7 @@ namespace ashlar::sim {
 
 SlowStage::SlowStage(std::uint64_t seed, Sabotage sabotage, std::size_t older)
     : random_(seed), network_(agenda_, trace_, storm_, seed) {
-    // The highest delays cause slow requests even in a healthy cluster, because a disk operation takes two of them.
+    // A disk operation takes two of these delays, so the largest values cause slow requests even in a healthy cluster.
     swarm_.lane_delay_max = microseconds(200 + static_cast<std::int64_t>(random_.below(1800)));
     storm_.link_delay_max = microseconds(100 + static_cast<std::int64_t>(random_.below(900)));
     swarm_.foggy = random_.below(3) * 250'000;

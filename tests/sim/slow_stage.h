@@ -14,7 +14,7 @@ class SlowStage {
 public:
     static constexpr const char* table = "carts";
 
-    /// The last `older` machines speak the node protocol of release 0.9.2, which reports no causes of waits.
+    /// The last `older` machines use the node protocol of release 0.9.2, which cannot report why a request was slow.
     explicit SlowStage(std::uint64_t seed, Sabotage sabotage = Sabotage::none, std::size_t older = 0);
 
     struct Workload {

@@ -1,4 +1,5 @@
-// Checks the survey before a tombstone purge, which asks if each member is "clear": free of hints and of stray data.
+// Checks the survey that precedes a tombstone purge. The survey asks every member whether it is "clear", which means
+// that it has neither undelivered hints nor data of partitions that it no longer replicates.
 #pragma once
 
 #include <map>
@@ -33,7 +34,8 @@ private:
     std::uint64_t events_ = 0;
     std::map<std::pair<NodeId, std::uint64_t>, Request> requests_;  ///< By sender and message reference.
     std::map<std::uint64_t, Question> questions_;                   ///< By message reference.
-    /// For each node and epoch, the send time (in `events_`) of the latest question that it answered with "clear".
+    /// For each node and epoch, when the latest question that the node answered with "clear" was sent, as a value of
+    /// `events_`.
     std::map<std::pair<NodeId, Epoch>, std::uint64_t> clear_;
 };
 

@@ -13,8 +13,8 @@ namespace {
 /// The least virtual time between two checks, which bounds the CPU time that the audit adds to a run.
 constexpr Duration audit_pause = milliseconds(200);
 
-/// Whether any version in the entry has a request ID. Another SSTable may then hold a duplicate from a retry of the
-/// write, and compaction changes the entry's hash when it removes that duplicate.
+/// Whether any version in the entry has a request ID. If so, a retry may have left a duplicate of the version in
+/// another SSTable, and the entry's hash changes when compaction removes that duplicate.
 bool has_request_id(View entry) {
     kit::EntryWalk walk(kit::without_records(entry));
     for (kit::StoredVersion version; walk.next(version);)

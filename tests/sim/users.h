@@ -1,4 +1,4 @@
-// What the simulated operator knows about permissions: the value of each one, and which machines have confirmed it.
+// What the simulated operator knows about permissions: whether each is granted, and which machines have confirmed that.
 //
 // This model never looks at a node's state. A permission is unknown while it is being changed, and after a change with
 // an unknown outcome.

@@ -1,5 +1,5 @@
-// A client that watches a key or a key group as the libraries do. It gets a mark (the position from which to wait for
-// writes), reads the key, and reads it again only when a wait reports a change.
+// A client that watches a key or a key group as the libraries do. It gets the position from which to wait for writes,
+// reads the key, and reads it again only when a wait reports a change.
 #pragma once
 
 #include <optional>
@@ -27,7 +27,7 @@ public:
 
     void wait();
     bool covers(const Bytes& key) const { return habits_.is_group ? key.starts_with(habits_.key) : key == habits_.key; }
-    /// Returns when the last read began, if every wait since then has reported that nothing has changed.
+    /// Returns the time at which the last read began, or nothing unless every wait since then has reported no change.
     std::optional<Instant> believes_current_since() const { return current_since_; }
     /// Describes how the watcher's last read differs from the expected keys in `read`, or returns an empty string.
     std::string difference(const TableCopy& read, WallTime horizon) const;

@@ -20,7 +20,7 @@ namespace ashlar::bench {
 namespace {
 
 constexpr std::uint32_t keys = 10'000;
-constexpr int connections = 32;  // to each node
+constexpr int connections = 32;  // The number of client connections to each node.
 
 std::vector<int> processors() {
     cpu_set_t all;

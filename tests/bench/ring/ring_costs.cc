@@ -37,7 +37,7 @@ struct Layout {
     }
 };
 
-/// Reports every `nth` node as down, or no node if `nth` is 0.
+/// Reports one node in every `nth` as down, or no node if `nth` is 0.
 class SomeDown final : public tables::Health {
 public:
     SomeDown(const Ring& ring, std::size_t nth) : ring_(ring) {

@@ -1,5 +1,5 @@
-// Loaded into a node with LD_PRELOAD, this imitates network storage under an older kernel, and an empty page cache:
-// each read takes a millisecond longer, and a read that must not wait fails without starting anything.
+// A library that is loaded into a node with LD_PRELOAD to imitate network storage with an empty page cache under an
+// older Linux kernel. Each read takes a millisecond longer, and a non-blocking read fails without starting any I/O.
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>

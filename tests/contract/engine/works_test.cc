@@ -1,8 +1,8 @@
 // Checks that a Work, which runs on a worker thread, reads only data that the event loop no longer changes.
 //
-// The worker is paused whenever run() calls the joiner or appends to a file, and the event loop rewrites every key
-// before the worker resumes. This makes a data race show deterministically. Races between two such calls are tested
-// with threads that are not paused.
+// The worker is paused whenever run() merges two entries or appends to a file, and the event loop rewrites every key
+// before the worker resumes. This makes a data race show deterministically. Races between two such pauses are left to
+// other tests, whose threads run freely.
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -20,8 +20,8 @@ ON_PERSISTENT_ENGINES(EngineStores);
 /// A rendezvous at which the worker waits until the event loop has written.
 class Crossing {
 public:
-    /// On the worker thread, waits while the event loop writes, and records whether `bytes` changed meanwhile. On other
-    /// threads it does not wait. Returns a copy of the original bytes.
+    /// Pauses the worker thread while the event loop writes, and records whether `bytes` changed during the pause.
+    /// Other threads are not paused. Returns a copy of the bytes from before the pause.
     Bytes pass(View bytes) {
         Bytes before(bytes);
         if (wait() && bytes != before) changed_ = true;
@@ -151,7 +151,8 @@ TEST_P(EngineWorks, BackgroundWorkReadsNoDataThatTheEventLoopChanges) {
     };
     for (int round = 0; round < 20; ++round) {
         write_all();
-        // Permit a purge that no tombstone is old enough for, so that maintenance reads the data but changes nothing.
+        // Allow a purge with a cutoff older than every tombstone, so that maintenance reads the data but changes
+        // nothing.
         ASSERT_OK(rig->retire({TokenRange{}, TableId{1}, false, WallTime{1}}));
         for (const bool syncs : {true, false}) {
             std::unique_ptr<Work> work = syncs ? rig->sync(SyncDepth::synced) : rig->maintain(64 << 10, WallTime{1});
@@ -175,7 +176,8 @@ TEST_P(EngineStores, BlockingDiskCallsHappenOnlyInBackgroundWork) {
     auto is_running = std::make_shared<std::atomic<bool>>(false);
     disk_->judge([=, loop = std::this_thread::get_id()](const sim::Call& call) -> std::optional<Code> {
         const bool is_loop = std::this_thread::get_id() == loop;
-        // Reads are allowed on the event loop, because this hook cannot tell the blocking read() from read_now().
+        // Reads are allowed on the event loop, because this hook cannot distinguish a blocking read() from a
+        // non-blocking read_now().
         const bool may_block = call.kind != sim::CallKind::free_bytes && call.kind != sim::CallKind::read;
         if (is_loop ? may_block && !*is_running : !has_threads)
             *misplaced = kit::text(sim::name_of(call.kind), " ", call.path,

@@ -54,7 +54,8 @@ Result<void> write_whole(Disk& disk, const std::string& directory, const Snapsho
     Result<void> done = (*file)->sync();
     if (done) done = disk.rename(directory + next_name, directory + file_name);
     if (done) done = disk.sync_directory(directory.empty() ? "" : directory.substr(0, directory.size() - 1));
-    return done ? done : fail(Code::io, done.error().detail);  // After the append, any failure is permanent.
+    // A failure after the append is reported as an I/O error, which the engine does not retry.
+    return done ? done : fail(Code::io, done.error().detail);
 }
 
 Settings unbounded() {
@@ -182,7 +183,7 @@ private:
 
     Disk& disk_;
     memory::MemoryEngine entries_;
-    /// Added to the sequence numbers of entries_, which restart at 0 on every open, to get this engine's numbers.
+    /// The offset from the sequence numbers of entries_, which restart at 0 on every open, to this engine's numbers.
     Sequence before_ = 0;
     Sequence synced_ = 0;
     std::uint64_t changes_ = 0, written_ = 0;

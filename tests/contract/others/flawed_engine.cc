@@ -87,7 +87,7 @@ public:
     }
 
 private:
-    /// Gives every file a second name, so that removing the first one frees nothing.
+    /// Creates a hard link to every file, so that deleting the original frees no disk space.
     void pin_files() {
         const auto names = disk_.list("");
         for (const std::string& name : *names) (void)disk_.link(name, "pinned-" + name);

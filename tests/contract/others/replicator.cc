@@ -49,7 +49,7 @@ public:
         if (consistency.level == Level::one) count = 1;
         if (consistency.level == Level::quorum) count = owners / 2 + (flaw_ == "quorums_that_miss" ? 0 : 1);
         if (consistency.level == Level::all) count = owners;
-        // The levels that depend on the data centre are supported only if all nodes are in the same one.
+        // Consistency levels such as local_quorum are supported only if all nodes are in the same data centre.
         if (places_ == "knows_one_site" && std::count_if(ring.members.begin(), ring.members.end(), in) == able) {
             if (consistency.level == Level::each_quorum || consistency.level == Level::local_quorum)
                 count = owners / 2 + 1;

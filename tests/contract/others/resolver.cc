@@ -113,7 +113,7 @@ private:
         return kit::write_entry(parts.head, parts.context, parts.versions);
     }
 
-    /// A planted flaw: merges as if a context that covers one write of a node also covered all its earlier writes.
+    /// An injected flaw: merges as if a context that covers one write of a node also covered all its earlier writes.
     Result<Bytes> join_by_counters(View a, View b) const {
         if (!check(a) || !check(b) || a == b) return kit::join_entries(a, b, head_, name);
         kit::EntryParts one = *kit::open_entry(a), two = *kit::open_entry(b);

@@ -18,8 +18,8 @@ protected:
             GTEST_SKIP() << "timestamps decide when blind puts replace each other";
     }
 
-    /// Applies a change with the request ID `id` to the entry `held`, and returns the new entry. As in the kernel, the
-    /// ID is not recorded for last-write-wins resolvers.
+    /// Applies a change with the request ID `id` to the entry `held`, and returns the new entry. Like the kernel, this
+    /// function does not record the ID for last-write-wins resolvers.
     Bytes made(View held, Change change, std::uint8_t id, WallTime horizon = WallTime{0}) const {
         change.request.bytes[0] = id;
         const Result<Bytes> entry = used_.update(held, change, {!GetParam().merges(), false, change.wall, horizon});
@@ -81,7 +81,7 @@ TEST_P(Duplicates, AWriteThatReplacesOneOfTwoDuplicatesReplacesBoth) {
         << "both copies must be replaced, even if the coordinator held neither";
 }
 
-TEST_P(Duplicates, ADuplicateOfAReplacedWriteStaysHiddenAfterItsRequestIdIsForgotten) {
+TEST_P(Duplicates, AReplacedValueDoesNotReturnFromADuplicateAfterItsRequestIdIsForgotten) {
     const Bytes hidden = joined(replaced(second_, "newer", {actor(3), 1}, 2), first_);
     const WallTime horizon{wall_ + 10'000'000};
     const Bytes written = made(hidden, put("newest", {actor(3), 2}, opened(hidden).context), 3, horizon);
@@ -107,7 +107,7 @@ TEST_P(Duplicates, AWriteWithAnotherIdOrValueIsNotADuplicate) {
     EXPECT_EQ(names(joined(joined(gone, first_), concurrent)), Names{"beside"});
 }
 
-TEST_P(Duplicates, ARetryWhoseContextCoversALaterWriteIsKeptAsTheValue) {
+TEST_P(Duplicates, ARetryReplacesALaterWriteIfItsCausalContextCoversThatWrite) {
     const Bytes other = replaced(first_, "other", {actor(3), 1}, 2);
     const Bytes again = made("", put("twice", {actor(4), 1}, opened(other).context), 1);
     EXPECT_EQ(names(joined(other, again)), Names{"twice"});

@@ -33,7 +33,7 @@ private:
     Result<void> make_plugins(const Options& options);
     Result<void> make_node(const Options& options, std::uint32_t port, Log& log);
 
-    // Members are destroyed in reverse order, so each may use those above it.
+    // Data members are destroyed in reverse order, so each may refer to those declared before it.
     FaultyDisk disk_;
     SubDisk ledger_disk_{disk_, "node"};
     SubDisk engine_disk_{disk_, "engine"};

@@ -87,7 +87,7 @@ private:
     Instant busy_until_{0};
     Instant busy_measured_{0};
     Instant wakes_at_ = port::never;
-    // These fields find the event that takes the most CPU time in the current turn.
+    // These fields track which event has taken the most CPU time in the current iteration of the loop.
     Duration step_began_{0};
     Duration longest_step_{0};
     View longest_step_of_;

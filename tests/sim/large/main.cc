@@ -1,4 +1,5 @@
-// ashlar-sim-large: runs a cluster of up to thousands of whole kernels in virtual time, and reports what it costs.
+// ashlar-sim-large runs a cluster of up to thousands of complete nodes in virtual time, and reports their network
+// traffic and CPU time.
 #include <algorithm>
 #include <bit>
 #include <charconv>

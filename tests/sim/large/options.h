@@ -12,7 +12,7 @@ namespace ashlar::sim::large {
 struct Options {
     std::uint64_t seed = 1;
     std::uint32_t nodes = 1000;
-    std::uint32_t partitions = 0;  ///< 0 selects at least 32 for each node, and at least the default of 1,024.
+    std::uint32_t partitions = 0;  ///< 0 selects at least 32 partitions per node, and no fewer than 1,024.
     std::uint32_t racks = 1;
     std::uint32_t nodes_per_machine = 1;
     std::string replicator = "simple";

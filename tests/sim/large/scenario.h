@@ -1,4 +1,5 @@
-// Runs a large cluster without clients, which forms, idles, changes its tables and its ring, and loses nodes.
+// Runs a large cluster without clients through several phases: it forms, idles, changes its tables and its ring, and
+// loses nodes.
 #pragma once
 
 #include <array>
@@ -18,7 +19,7 @@ public:
         View title;
         Result<void> (Scenario::*run)();
     };
-    /// The phases in the order in which they run. Only the first is needed by the others.
+    /// The phases in the order in which they run. Any phase except the first can be left out.
     static const std::array<Phase, 7> phases;
 
     explicit Scenario(const Options& options) : options_(options), report_(options.verbose), random_(options.seed) {}
@@ -37,7 +38,8 @@ private:
     Loop& operator_node() { return *nodes_.front(); }
     Loop& add_node();
     std::vector<Loop*> choose_victims(std::size_t count);
-    /// Runs until every running node meets the condition, and returns how long that took. Once met, it must stay met.
+    /// Runs until every running node meets the condition, and returns how long that took. The condition must be one
+    /// that stays true once a node has met it.
     Result<Duration> until_all(View what, const std::function<bool(Loop&)>& condition);
     Result<Duration> until_table_exists(const std::string& name);
     Result<Duration> until_marked_down(const std::vector<Loop*>& victims);

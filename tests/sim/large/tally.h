@@ -35,12 +35,12 @@ struct Tally {
     Duration loop_cpu{0};
     Duration worker_cpu{0};
     Duration longest_turn{0};
-    std::string longest_turn_of;   ///< The node, and the most expensive event of that turn.
+    std::string longest_turn_of;   ///< The node that ran the longest turn, and that turn's most expensive event.
     std::uint64_t long_turns = 0;  ///< Turns that took longer than `long_turn`.
     static constexpr Duration long_turn = milliseconds(50);
 };
 
-/// Collects the tallies of all nodes, and knows which nodes are really dead.
+/// Collects the statistics of all nodes, and knows which nodes are really dead.
 struct Observer {
     Tally tally;
     struct Node {

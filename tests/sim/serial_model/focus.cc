@@ -9,7 +9,7 @@ Focus focus_of(std::uint64_t seed) {
     return seed % 4 == 3 ? static_cast<Focus>(1 + seed / 4 % kinds) : Focus::none;
 }
 
-/// Disables the faults that the focus does not need, and makes the others frequent.
+/// Disables the faults that this seed's Focus does not need, and makes the others frequent.
 void World::narrow() {
     loses_ = cuts_ = crashes_ = disks_ = moves_ = duels_ = copies_ = purges_ = expires_ = 0;
     dies_after_answer_ = 1;

@@ -1,6 +1,6 @@
 // Runs the model of the serial protocol from seeds.
 //
-//   serial_model 50000                runs that many seeds of the correct protocol, then finds each planted mistake
+//   serial_model 50000                runs that many seeds of the correct protocol, then finds each injected mistake
 //   serial_model 20000 1 0            runs seeds 1 to 20,000 with mistake 0, which is the correct protocol
 //   serial_model recorded 3000 1 0    first runs the recorded seed of each mistake, with and without the mistake
 #include <cstdio>

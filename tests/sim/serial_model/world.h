@@ -36,8 +36,8 @@ struct Sent {
     int not_before = 0;
 };
 
-/// The rare situation that a seed concentrates on, as every fourth seed does. Some rules of the protocol matter only if
-/// several rare events coincide and no later write hides the result.
+/// The rare situation that a seed concentrates on. Every fourth seed has such a focus, because some rules of the
+/// protocol matter only if several rare events coincide and no later write hides the result.
 enum class Focus { none, power, unfinished_writes, slow_moves, fast_moves, returns, disks, purges, count };
 
 Focus focus_of(std::uint64_t seed);
@@ -120,7 +120,7 @@ private:
         return !calm_ && level != 0 && random_.below(1000) < level * per_mille;
     }
     Node& any() { return *nodes_[random_.below(machines)]; }
-    /// Whether the node's disk was replaced, so that it must not vote until it has learned of a later epoch (term).
+    /// Whether the node must not vote, because its disk was replaced and it has not yet learned of a later epoch.
     bool is_barred(int node) const { return nodes_[node]->disk().ring.term < barred_[node]; }
 
     void step() {
@@ -193,7 +193,7 @@ private:
 
     int first_reader() const { return std::countr_zero(ring_.readers()); }
 
-    // Clients
+    // The simulated clients
 
     void time_goes_on(Client& client) {
         if (!client.busy) {
@@ -354,7 +354,7 @@ private:
         moved_at_ = now_;
     }
 
-    // Disks
+    // Disk faults and purging
 
     void crash(int node) {
         nodes_[node]->crash();

@@ -1,4 +1,5 @@
-// Permissions, revocations and rate limits in a cluster: who is admitted, counted or rejected, and what is reported.
+// Tests permissions, certificate revocations and rate limits in a cluster: which requests are admitted, and what is
+// logged.
 #include <gtest/gtest.h>
 
 #include "access/guard.h"
@@ -12,9 +13,9 @@ port::User user_of(std::string name, std::string serial = "0A") {
     return {{std::move(name), std::move(serial), "authority"}, "10.0.0.9"};
 }
 
-class Rights : public testing::Test {
+class AccessControl : public testing::Test {
 protected:
-    explicit Rights(const ClusterOptions& options = {}) : cluster_(options) {
+    explicit AccessControl(const ClusterOptions& options = {}) : cluster_(options) {
         for (std::uint32_t node = 1; node <= 3; ++node) secure(node, true);
         cluster_.run(seconds(1));
         EXPECT_TRUE(administer(new_table("carts")).ok());
@@ -67,7 +68,7 @@ protected:
     const port::Item item_{"key", "value", {}};
 };
 
-TEST_F(Rights, AFastClockDoesNotDropTheRevocationOfACertificateThatIsStillValid) {
+TEST_F(AccessControl, AFastClockDoesNotDropTheRevocationOfACertificateThatIsStillValid) {
     constexpr std::int64_t day_s = 86'400;
     const std::string revocation = kit::text("serial:AB12:", cluster_.at(1).now.wall.us / 1'000'000 + 10 * day_s);
     ASSERT_TRUE(alter_cluster({{"revoked", "+" + revocation}}).ok());
@@ -77,7 +78,7 @@ TEST_F(Rights, AFastClockDoesNotDropTheRevocationOfACertificateThatIsStillValid)
     EXPECT_EQ(agreed().settings.revoked, kit::Names{revocation});
 }
 
-TEST_F(Rights, EachKindOfRequestIsRejectedWithoutItsReadOrWritePermission) {
+TEST_F(AccessControl, EachKindOfRequestIsRejectedWithoutItsReadOrWritePermission) {
     ASSERT_TRUE(alter({{"readers", "both,reader"}, {"writers", "both,writer"}, {"named-only", "true"}}).ok());
     using enum port::Call;
     for (const port::Call call : {get, put, remove, exists, multi_get, multi_put, scan, put_if}) {
@@ -99,7 +100,7 @@ TEST_F(Rights, EachKindOfRequestIsRejectedWithoutItsReadOrWritePermission) {
               "write");
 }
 
-TEST_F(Rights, AGetThatExtendsTheTtlNeedsReadAndWritePermission) {
+TEST_F(AccessControl, AGetThatExtendsTheTtlNeedsReadAndWritePermission) {
     ASSERT_TRUE(alter({{"readers", "both,reader"}, {"writers", "both,writer"}, {"named-only", "true"}}).ok());
     for (const std::string name : {"both", "reader", "writer"}) {
         const port::User user = user_of(name);
@@ -112,7 +113,7 @@ TEST_F(Rights, AGetThatExtendsTheTtlNeedsReadAndWritePermission) {
     }
 }
 
-TEST_F(Rights, GrantsStayWithATableThatIsRenamed) {
+TEST_F(AccessControl, GrantsStayWithATableThatIsRenamed) {
     ASSERT_TRUE(alter({{"readers", "web"}, {"named-only", "true"}}).ok());
     ASSERT_TRUE(ask(user_of("web"), port::Call::get).ok());
     ASSERT_TRUE(administer(port::RenameTable{"carts", "zebras"}).ok());
@@ -133,7 +134,7 @@ TEST_F(Rights, GrantsStayWithATableThatIsRenamed) {
     EXPECT_TRUE(is_refused(ask(user_of("other"), port::Call::get, 2, "old")));
 }
 
-TEST_F(Rights, EachAdminCallNeedsItsPermission) {
+TEST_F(AccessControl, EachAdminCallNeedsItsPermission) {
     ASSERT_TRUE(alter_cluster({{"status", "status"},
                                {"operate", "operate"},
                                {"backup", "backup"},
@@ -168,7 +169,7 @@ TEST_F(Rights, EachAdminCallNeedsItsPermission) {
     }
 }
 
-TEST_F(Rights, RestrictingATableFailsAndNamesTheUsersThatWouldLoseAccess) {
+TEST_F(AccessControl, RestrictingATableFailsAndNamesTheUsersThatWouldLoseAccess) {
     const port::User report = user_of("report");
     cluster_.at(2).node->guard().connected(cluster_.at(2).now, report);
     EXPECT_TRUE(alter({{"named-only", "true"}})
@@ -197,7 +198,7 @@ TEST_F(Rights, RestrictingATableFailsAndNamesTheUsersThatWouldLoseAccess) {
     EXPECT_TRUE(ask(report, port::Call::put, 3).ok());
 }
 
-TEST_F(Rights, RestrictingAccessFailsIfANodeAllowsPlaintextOrIsUnreachableOrTheOperatorWouldBeLockedOut) {
+TEST_F(AccessControl, RestrictingAccessNeedsAllNodesReachableAndOnTlsAndAnAdminGrantForTheCaller) {
     secure(3, false);
     EXPECT_TRUE(
         alter({{"named-only", "true"}}, true).value().starts_with("refused: security.mode is off or both on node 3"));
@@ -217,7 +218,7 @@ TEST_F(Rights, RestrictingAccessFailsIfANodeAllowsPlaintextOrIsUnreachableOrTheO
     EXPECT_TRUE(administer(port::DropTable{"carts"}, port::node_user(), 3).ok());
 }
 
-TEST_F(Rights, AGrantDoesNotChangeTheRingAndRemovingAllGrantsRestoresTheOlderMetadataFormat) {
+TEST_F(AccessControl, GrantsLeaveTheRingUnchangedAndRevokingAllRestoresTheOlderMetadataFormat) {
     const Ring* const ring = &cluster_.at(2).node->ring();
     const Epoch epoch = ring->epoch;
     const std::uint64_t format = ledger::format_of(agreed());
@@ -235,7 +236,7 @@ TEST_F(Rights, AGrantDoesNotChangeTheRingAndRemovingAllGrantsRestoresTheOlderMet
     EXPECT_EQ(cluster_.get(2, "key", all).value(), "value");
 }
 
-TEST_F(Rights, ARecreatedTableInheritsNoGrantsAndTheHistoryNamesWhoDroppedIt) {
+TEST_F(AccessControl, ARecreatedTableInheritsNoGrantsAndTheHistoryNamesWhoDroppedIt) {
     ASSERT_TRUE(alter({{"readers", "web"}}).ok());
     ASSERT_TRUE(alter_cluster({{"tables-named-only", "true"}}).ok());
     const port::User web = user_of("web");
@@ -251,7 +252,7 @@ TEST_F(Rights, ARecreatedTableInheritsNoGrantsAndTheHistoryNamesWhoDroppedIt) {
     EXPECT_EQ(logged(1, ": drop table 'carts'"), 1u);
 }
 
-TEST_F(Rights, ARevokedCertificateIsRejectedButItsRenewalIsAccepted) {
+TEST_F(AccessControl, ARevokedCertificateIsRejectedButItsRenewalIsAccepted) {
     const port::User stolen = user_of("web", "00AB12"), renewed = user_of("web", "AB13");
     EXPECT_TRUE(ask(stolen, port::Call::get, 2).ok());
     ASSERT_TRUE(alter_cluster({{"revoked", "+serial:ab12,+serial:CC:1000000000"}}).ok());
@@ -268,7 +269,7 @@ TEST_F(Rights, ARevokedCertificateIsRejectedButItsRenewalIsAccepted) {
     EXPECT_EQ(alter_cluster({{"revoked", "+web"}}).failure->error.code, Code::invalid_request);
 }
 
-TEST_F(Rights, RevokingANodesCertificateNeedsForceAndFailsIfNoMajorityWouldRemain) {
+TEST_F(AccessControl, RevokingANodesCertificateNeedsForceAndFailsIfNoMajorityWouldRemain) {
     EXPECT_TRUE(alter_cluster({{"revoked", "+serial:B2"}})
                     .value()
                     .starts_with("refused: node 2 would be cut off from the cluster"));
@@ -277,7 +278,7 @@ TEST_F(Rights, RevokingANodesCertificateNeedsForceAndFailsIfNoMajorityWouldRemai
     EXPECT_FALSE(alter_cluster({{"revoked", "+serial:B3"}}, true).ok()) << "one after the other";
 }
 
-TEST_F(Rights, ARateLimitAppliesOnlyToItsTable) {
+TEST_F(AccessControl, ARateLimitAppliesOnlyToItsTable) {
     ASSERT_TRUE(alter({{"requests-a-second", "20"}}).ok());
     TestNode& node = cluster_.at(1);
     const port::User loop = user_of("loop");
@@ -302,7 +303,7 @@ TEST_F(Rights, ARateLimitAppliesOnlyToItsTable) {
     EXPECT_EQ(refused_of(50, "carts"), 40);
 }
 
-TEST_F(Rights, AFloodOfRefusalsIsLoggedAsOneLinePerMinute) {
+TEST_F(AccessControl, AFloodOfRefusalsIsLoggedAsOneLinePerMinute) {
     ASSERT_TRUE(alter({{"named-only", "true"}}).ok());
     for (int i = 0; i < 500; ++i) ask(user_of("web"), port::Call::get);
     for (int i = 0; i < 500; ++i) ask(user_of(kit::text("user", i)), port::Call::get);
@@ -314,7 +315,7 @@ TEST_F(Rights, AFloodOfRefusalsIsLoggedAsOneLinePerMinute) {
     EXPECT_EQ(cluster_.at(1).node->guard().audit().due(), port::never) << "nothing is left to do";
 }
 
-TEST_F(Rights, OnlyChangingTheRateLimitEndsTheThrottlingAfterALargeBatch) {
+TEST_F(AccessControl, ThrottlingAfterALargeBatchOutlastsAGrantButEndsWhenTheRateLimitChanges) {
     ASSERT_TRUE(alter({{"requests-a-second", "1"}}).ok());
     const port::User job = user_of("job");
     const std::vector<port::Item> items(100, item_);
@@ -329,7 +330,7 @@ TEST_F(Rights, OnlyChangingTheRateLimitEndsTheThrottlingAfterALargeBatch) {
     EXPECT_TRUE(ask(job, port::Call::get).ok());
 }
 
-TEST_F(Rights, TheHistoryListsOnlyWhatChangedAndOmitsChangesWithoutEffect) {
+TEST_F(AccessControl, TheChangeHistoryRecordsOnlySettingsWhoseValuesChanged) {
     ASSERT_TRUE(alter({{"readers", "old,web"}}).ok());
     ASSERT_TRUE(alter({{"readers", "new,web"}, {"ttl", "1h"}, {"read-only", "false"}}).ok());
     EXPECT_EQ(agreed().history.back().what, "alter table 'carts': ttl 1h (was 0s), readers +new,-old");
@@ -341,7 +342,7 @@ TEST_F(Rights, TheHistoryListsOnlyWhatChangedAndOmitsChangesWithoutEffect) {
     EXPECT_EQ(logged(1, "(nothing to change): alter table 'carts': readers +web"), 1u);
 }
 
-TEST_F(Rights, AChangeThatIsTooLongForTheHistoryIsLoggedInFullOnEveryNode) {
+TEST_F(AccessControl, AChangeThatIsTooLongForTheChangeHistoryIsLoggedInFullOnEveryNode) {
     std::string readers = "first";
     for (int i = 100; i < 300; ++i) readers += kit::text(",service-", i);
     ASSERT_TRUE(administer(port::AlterTable{"carts", {{"readers", readers}}}, user_of("ann")).ok());
@@ -355,14 +356,14 @@ TEST_F(Rights, AChangeThatIsTooLongForTheHistoryIsLoggedInFullOnEveryNode) {
     }
 }
 
-TEST_F(Rights, EveryNodeLogsTheRemovalOfTheLastGrantAlthoughItClearsTheHistory) {
+TEST_F(AccessControl, RemovingTheLastGrantClearsTheChangeHistoryButIsLoggedOnEveryNode) {
     ASSERT_TRUE(alter({{"readers", "web"}}).ok());
     ASSERT_TRUE(alter({{"readers", "-web"}}).ok());
     ASSERT_TRUE(agreed().history.empty());
     for (std::uint32_t node = 1; node <= 3; ++node) EXPECT_EQ(logged(node, "alter table 'carts': readers -web"), 1u);
 }
 
-TEST_F(Rights, AllMembersWarnWhileOneOfThemAcceptsPlaintextConnections) {
+TEST_F(AccessControl, MembersWarnIfATableIsRestrictedWhileAMemberAcceptsPlaintextConnections) {
     const auto warned = [this] { return cluster_.at(1).node->guard().warnings().current(cluster_.at(1).now.steady); };
     secure(3, false);
     cluster_.run(seconds(6));
@@ -388,12 +389,12 @@ TEST(QuotedName, EscapesQuotesAndUnicodeControlCharactersAndCanBeUnquoted) {
     EXPECT_EQ(kit::unquoted_name("an anonymous client from 10.0.0.9"), "");
 }
 
-class RightsBesideAnOlderNode : public Rights {
+class AccessControlWithAnOlderNode : public AccessControl {
 protected:
-    RightsBesideAnOlderNode() : Rights(ClusterOptions{.older = {2}}) {}
+    AccessControlWithAnOlderNode() : AccessControl(ClusterOptions{.older = {2}}) {}
 };
 
-TEST_F(RightsBesideAnOlderNode, AGrantIsRejectedWithAnErrorThatNamesTheOlderNode) {
+TEST_F(AccessControlWithAnOlderNode, AGrantIsRejectedWithAnErrorThatNamesTheOlderNode) {
     EXPECT_TRUE(alter({{"readers", "web"}}).value().starts_with("refused: node 2 runs 0.6.0 or older"));
     EXPECT_TRUE(alter({{"ttl", "1h"}}).ok());
 }

@@ -1,4 +1,4 @@
-// The advice on how many nodes a load needs, for the scenarios in docs/scaling.md.
+// Tests the advice on how many nodes a load needs, for the scenarios in docs/scaling.md.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -104,7 +104,7 @@ TEST(CapacityAdvice, AShortLoadSpikeDoesNotTriggerScalingUp) {
     EXPECT_EQ(east.advice().state, State::steady) << east.advice().sentence;
 }
 
-TEST(CapacityAdvice, UnderLowLoadAQuarterOfTheNodesMayLeaveAtOnce) {
+TEST(CapacityAdvice, UnderLowLoadAdvisesRemovingAQuarterOfTheNodes) {
     Group east(8, gigabyte);
     east.pass(seconds(600));
     east.all_busy(100);
@@ -237,7 +237,7 @@ TEST(CapacityAdvice, FullDisksTriggerScalingUpAndPreventScalingDown) {
     EXPECT_EQ(found.state, State::lacking) << found.sentence;
     EXPECT_EQ(found.wanted, 5u);
     EXPECT_NE(found.sentence.find("disks 75% full"), std::string::npos) << found.sentence;
-    // These idle nodes must not be scaled down, because three nodes would have disks that are more than 56% full.
+    // These nodes are idle, but none may be removed, because the disks of the other three would be more than 56% full.
     Group west(4, 50 * gigabyte);
     west.all_busy(100);
     west.pass(seconds(4 * 3600));
@@ -254,7 +254,7 @@ TEST(CapacityAdvice, SlowRequestsOnIdleNodesDoNotTriggerScalingUp) {
            "Adding nodes would not help");
 }
 
-TEST(CapacityAdvice, AddsNoFurtherNodeIfTheLastOneDidNotHelp) {
+TEST(CapacityAdvice, AdvisesNoFurtherNodeIfThePreviouslyAddedNodeDidNotLowerTheLoad) {
     Group east(4);
     east.all_busy(800);
     east.pass(seconds(900));
@@ -319,8 +319,8 @@ TEST(CapacityAdvice, ScalesByTheRequestRateIfATargetIsSet) {
     EXPECT_NE(east.advice().sentence.find("1500 req/s per node"), std::string::npos) << east.advice().sentence;
 }
 
-/// In a large cluster, one more node lowers the load of each node only slightly, which must not count as "did not
-/// help".
+/// In a large cluster, one more node lowers the load per node only slightly. The advice must not conclude from this
+/// that adding nodes is useless.
 TEST(CapacityAdvice, ALargeClusterKeepsScalingUpAsItsRequestRateGrows) {
     Group east(14);
     east.all_busy(620);
@@ -335,7 +335,7 @@ TEST(CapacityAdvice, ALargeClusterKeepsScalingUpAsItsRequestRateGrows) {
     EXPECT_EQ(east.advice().wanted, 16u);
 }
 
-TEST(CapacityAdvice, ARequestTargetAddsNodesEvenIfUtilisationDoesNotFall) {
+TEST(CapacityAdvice, WithATargetRequestRateAdvisesMoreNodesEvenIfTheLastDidNotLowerUtilisation) {
     Group east(3);
     east.all_busy(100);
     east.rules.requests = 1000;
@@ -352,7 +352,7 @@ TEST(CapacityAdvice, ARequestTargetAddsNodesEvenIfUtilisationDoesNotFall) {
     EXPECT_EQ(east.advice().wanted, 5u);
 }
 
-/// A load that swings by a fifth around the target causes no scaling for a whole day.
+/// A load that swings by 20% around the target causes no scaling for a whole day.
 TEST(CapacityAdvice, ALoadThatFluctuatesAroundTheTargetTriggersNoScaling) {
     Group east(5, gigabyte);
     east.pass(seconds(600));

@@ -20,7 +20,7 @@ constexpr View increment(
     "crdt\x01\x01\x00\x01\x02",
     10);
 
-class ComingAndGoing : public testing::TestWithParam<const char*> {
+class DailyNodeReplacement : public testing::TestWithParam<const char*> {
 protected:
     static ClusterOptions options() {
         ClusterOptions out;
@@ -95,7 +95,7 @@ protected:
     int writes_ = 0;
 };
 
-TEST_P(ComingAndGoing, TheCausalContextStaysShortAfterAYearOfDailyNodeReplacements) {
+TEST_P(DailyNodeReplacement, TheCausalContextStaysShortAfterAYearOfDailyNodeReplacements) {
     for (int i = 0; i < 40; ++i) ASSERT_TRUE(cluster_.put(1, "kept " + std::to_string(i), "value").ok());
     for (int i = 0; i < 40; ++i) {
         const std::string key = "gone " + std::to_string(i);
@@ -120,7 +120,7 @@ TEST_P(ComingAndGoing, TheCausalContextStaysShortAfterAYearOfDailyNodeReplacemen
     }
 }
 
-INSTANTIATE_TEST_SUITE_P(All, ComingAndGoing, testing::Values("dotted_version_vector", "last_write_wins", "crdt"),
+INSTANTIATE_TEST_SUITE_P(All, DailyNodeReplacement, testing::Values("dotted_version_vector", "last_write_wins", "crdt"),
                          [](const auto& made) { return std::string(made.param); });
 
 }  // namespace

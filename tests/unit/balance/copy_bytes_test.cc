@@ -1,4 +1,4 @@
-// The estimate of how much data a plan moves, which weights each table by the sizes that the members report.
+// Tests the estimate of how much data a plan moves, which weights each table by the sizes that the members report.
 #include "server/planning/copy_bytes.h"
 
 #include <gtest/gtest.h>
@@ -41,7 +41,7 @@ std::vector<MeasuredNode> having(const Ring& ring, std::uint64_t first, std::uin
 
 constexpr std::uint64_t mega = 1'000'000;
 
-TEST(CopyBytes, TheSizeOfOneCopyOfATableIsEstimatedFromTheMembersReports) {
+TEST(DataSizeEstimate, TheSizeOfOneCopyOfATableIsEstimatedFromTheMembersReports) {
     const Ring ring = ring_of(contract::equals(5));
     const std::vector<port::Table> tables = two_tables();
     std::vector<MeasuredNode> measured = having(ring, 900 * mega, 50 * mega);
@@ -54,7 +54,7 @@ TEST(CopyBytes, TheSizeOfOneCopyOfATableIsEstimatedFromTheMembersReports) {
     EXPECT_TRUE(server::copy_bytes({ring, tables, next_nodes}, {}, {}).empty());
 }
 
-TEST(CopyBytes, TheDataThatAPlanMovesIsWeightedByTableSize) {
+TEST(DataSizeEstimate, TheDataThatAPlanMovesIsWeightedByTableSize) {
     const std::vector<Member> members = contract::equals(4);
     const Ring ring = ring_of(members);
     const Member more = contract::member(9);
@@ -73,7 +73,7 @@ TEST(CopyBytes, TheDataThatAPlanMovesIsWeightedByTableSize) {
     EXPECT_NEAR(share_of_newcomer(0, 0), 400'000, 10'000) << "nothing is known: the mean of both";
 }
 
-TEST(CopyBytes, AFractionOfAHugeSizeIsComputedWithoutOverflow) {
+TEST(DataSizeEstimate, AFractionOfAHugeSizeIsComputedWithoutOverflow) {
     EXPECT_EQ(server::part_of(7'000'000'000'000'000, 250'000), 1'750'000'000'000'000u);
     EXPECT_EQ(server::part_of(999, 500'000), 499u);
 }

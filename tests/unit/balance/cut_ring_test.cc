@@ -48,12 +48,12 @@ std::vector<MeasuredNode> keys_that_begin_alike(std::uint64_t nodes, const std::
     return out;
 }
 
-TEST(CutRing, RecognisesOrderPreservingPartitioners) {
+TEST(OrderedRingSplit, RecognisesOrderPreservingPartitioners) {
     EXPECT_TRUE(keeps_order(in_order));
     EXPECT_FALSE(keeps_order(equal_partitions::EqualPartitions(1024)));
 }
 
-TEST(CutRing, KeysWithACommonPrefixAreSpreadEvenlyWhenANodeJoins) {
+TEST(OrderedRingSplit, KeysWithACommonPrefixAreSpreadEvenlyWhenANodeJoins) {
     for (const std::uint64_t nodes : {3u, 5u}) {
         ledger::Agreed state = state_of(nodes);
         const CutRing cut = cut_by_data(state.ring, keys_that_begin_alike(nodes, "k"));
@@ -76,7 +76,7 @@ TEST(CutRing, KeysWithACommonPrefixAreSpreadEvenlyWhenANodeJoins) {
     }
 }
 
-TEST(CutRing, KeysThatAllHaveTheSameTokenDoNotMoveWhenANodeJoins) {
+TEST(OrderedRingSplit, KeysThatAllHaveTheSameTokenDoNotMoveWhenANodeJoins) {
     ledger::Agreed state = state_of(3);
     const CutRing cut = cut_by_data(state.ring, keys_that_begin_alike(3, "customer/"));
     const auto holds = [&cut](std::uint64_t bytes) { return std::ranges::count(cut.bytes, bytes); };
@@ -90,7 +90,7 @@ TEST(CutRing, KeysThatAllHaveTheSameTokenDoNotMoveWhenANodeJoins) {
               state.ring.claims[state.ring.partition_of(token)].owner);
 }
 
-TEST(CutRing, APartitionIsSplitAsReportedByTheReplicaWithTheMostData) {
+TEST(OrderedRingSplit, APartitionIsSplitUsingTheSizesReportedByItsLargestReplica) {
     Ring ring;
     ring.members = {node_of(1), node_of(2)};
     ring.claims = {Claim{0, NodeId{1}}, Claim{1000, NodeId{2}}};

@@ -1,5 +1,5 @@
-// The fraction of all data in a token range is estimated from the range's width if the data is spread evenly, and from
-// the partition sizes otherwise.
+// Tests the estimate of which fraction of all data lies in a token range. It is based on the range's width if the data
+// is spread evenly, and on the partition sizes otherwise.
 #include "server/planning/data_spread.h"
 
 #include <gtest/gtest.h>
@@ -56,7 +56,7 @@ TEST(DataSpread, IsEstimatedFromThePartitionSizesIfTheDataIsSkewed) {
 
 /// In this test, nodes 1, 2 and 3 are the replicas of the only partition with data. Node 2 lacks some of that data, and
 /// node 4 has an old copy.
-TEST(ClaimLoads, ThePartitionSizeIsTheLargestThatAnyNodeReports) {
+TEST(RingPositionLoads, ThePartitionSizeIsTheLargestThatAnyNodeReports) {
     const datacentre_aware::DatacentreAware replicator;
     const Ring ring = ring_of(8);
     std::vector<MeasuredNode> measured;

@@ -1,4 +1,4 @@
-// How key groups that are too hot or too large are detected and reported.
+// Tests how key groups that receive too many requests or are too large are detected and reported.
 #include "server/planning/group_notes.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@ std::optional<wire::HotKey> hottest(const ring::Separators& separators, const st
     return search.found();
 }
 
-TEST(HotGroups, RequestsForAllKeysOfAKeyGroupAreCountedTogether) {
+TEST(HotKeyGroups, RequestsForAllKeysOfAKeyGroupAreCountedTogether) {
     const ring::Separators grouped{{TableId{1}, '/'}};
     const auto of_ann = [](int i) { return kit::text(i % 4 == 0 ? "bob/" : "ann/", i); };
     EXPECT_FALSE(hottest({}, of_ann));
@@ -27,9 +27,9 @@ TEST(HotGroups, RequestsForAllKeysOfAKeyGroupAreCountedTogether) {
     EXPECT_TRUE(hottest(grouped, [](int) { return "ann/"; }).value().cut) << "its lists";
 }
 
-class GroupNoting : public testing::Test {
+class KeyGroupReport : public testing::Test {
 protected:
-    GroupNoting() {
+    KeyGroupReport() {
         port::Table& carts = agreed.tables.emplace_back();
         carts.id = TableId{1};
         carts.name = "carts";
@@ -43,7 +43,7 @@ protected:
     std::vector<member::MemberStatus> standings{2};
 };
 
-TEST_F(GroupNoting, EachGroupIsListedOnceWithItsLargestReportedSize) {
+TEST_F(KeyGroupReport, EachGroupIsListedOnceWithItsLargestReportedSize) {
     entries[0].large_groups = {{TableId{1}, "ann/", false, 120'000, 130'000'000}, {TableId{9}, "gone/", false, 1, 1}};
     entries[1].large_groups = {{TableId{1}, "b\nb/", false, 100'000, 1'000'000},
                                {TableId{1}, "ann/", false, 119'000, 1}};
@@ -56,7 +56,7 @@ TEST_F(GroupNoting, EachGroupIsListedOnceWithItsLargestReportedSize) {
     EXPECT_TRUE(notes.hot[0].starts_with("key group 'ann/' in table carts receives 40% of the requests to n1, n2"));
 }
 
-TEST_F(GroupNoting, AHotKeyIsNotListedAsAHotGroupAndRestrictedTablesHideGroupNames) {
+TEST_F(KeyGroupReport, AHotKeyIsNotListedAsAHotGroupAndRestrictedTablesHideTheirGroupNames) {
     entries[0].hot_key = {TableId{1}, "ann/cart", false, 800, 500};
     entries[0].large_groups = {{TableId{1}, "ann/", false, 120'000, 0}};
     agreed.tables[0].named_only = true;

@@ -1,5 +1,5 @@
-// Plans that balance load: how request counts are attributed to ring positions, and when requests or full disks justify
-// moving data.
+// Tests plans that balance load: how request counts are attributed to ring positions, and when requests or full disks
+// justify moving data.
 #include "server/planning/load_plan.h"
 
 #include <gtest/gtest.h>
@@ -42,7 +42,7 @@ server::KeyOwners owners_in(const Ring& ring) {
     return {ring, replicator, Replication{}};
 }
 
-TEST(ClaimLoads, TheLoadOfARingPositionIsTheSumOverThePartitionsThatItReplicates) {
+TEST(RingPositionLoads, APositionsLoadIsTheSumOfTheRequestsToAllPartitionsThatItReplicates) {
     const Ring ring = agreed_on(6).ring;
     const std::vector<MeasuredNode> counts = measured(ring, 10);
     const server::ClaimLoads found = server::claim_loads(owners_in(ring), counts);
@@ -52,7 +52,7 @@ TEST(ClaimLoads, TheLoadOfARingPositionIsTheSumOverThePartitionsThatItReplicates
     EXPECT_EQ(found.loads[27].requests, 10u * 3);
 }
 
-TEST(ClaimLoads, MembersWithoutStatisticsAreEstimatedFromTheOtherReplicas) {
+TEST(RingPositionLoads, MembersWithoutStatisticsAreEstimatedFromTheOtherReplicas) {
     const Ring ring = agreed_on(6).ring;
     std::vector<MeasuredNode> counts = measured(ring, 10);
     counts[1].counted = seconds(1);
@@ -91,7 +91,7 @@ protected:
     }();
 };
 
-TEST_F(BalancingTest, OnePlanBalancesTheRequestsAndASecondPlanGainsNothing) {
+TEST_F(BalancingTest, OnePlanBalancesTheRequestLoadAndASecondPlanReportsNoImprovement) {
     const auto counts = measured(state_.ring, 10);
     const server::RingReport first = plan(server::claim_loads(owners_in(state_.ring), counts));
     EXPECT_EQ(first.no_gain, "");
@@ -103,7 +103,7 @@ TEST_F(BalancingTest, OnePlanBalancesTheRequestsAndASecondPlanGainsNothing) {
     EXPECT_NE(second.no_gain, "") << second.load_busiest_now << " " << second.load_busiest_then;
 }
 
-TEST_F(BalancingTest, ABalancingPlanReportsNoGainIfThereAreTooFewRequests) {
+TEST_F(BalancingTest, APlanReportsNoImprovementIfTooFewRequestsWereMeasured) {
     const server::ClaimLoads loads = server::claim_loads(owners_in(state_.ring), measured(state_.ring, 0));
     EXPECT_NE(plan(loads).no_gain.find("0 requests per minute"), std::string::npos);
 }

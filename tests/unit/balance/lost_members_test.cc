@@ -1,5 +1,5 @@
-// Force-removing members that never return: after a restart of all nodes, in a two-node cluster, and when those members
-// hold the only replicas.
+// Tests force-removing members that never return: after a restart of all nodes, in a two-node cluster, and when those
+// members hold the only replicas.
 #include <gtest/gtest.h>
 
 #include "kit/text.h"
@@ -79,7 +79,7 @@ TEST_F(LostMembers, ARebalancingCanBeginAfterAllNodesRestartWhileOneMemberStaysD
     EXPECT_EQ(cluster_->at(1).node->ring().member(NodeId{2})->rack, "r7");
 }
 
-TEST_F(LostMembers, ARebalancingCanBeginAtANodeThatHasNoRecordOfADownMember) {
+TEST_F(LostMembers, ANodeThatHasNoAddressForADownMemberCanStillBeginARebalancing) {
     build(4);
     cluster_->lose({4});
     ledger::State state = cluster_->at(1).ledger->state();
@@ -122,7 +122,7 @@ TEST_F(LostMembers, ForceRemovingTheOnlyReplicaRequiresAllowDataLoss) {
     finish_rebalancing();
 }
 
-TEST_F(LostMembers, HintsForAForceRemovedSoleReplicaReachTheFinalReplicaAfterASecondPlan) {
+TEST_F(LostMembers, HintsForAForceRemovedOnlyReplicaReachItsSuccessorEvenIfTheRingChangesAgain) {
     build(4, 1);
     cluster_->lose({4});
     constexpr int keys = 200;
@@ -174,7 +174,7 @@ TEST_F(LostMembers, AddingASecondNodeWarnsThatBothMustBeUp) {
     request.join = {"node 2"};
     const Answer planned = ask(request);
     ASSERT_TRUE(planned.ring) << planned.value();
-    // The other warning is that the test's ring has few partitions.
+    // The plan also warns that the ring has too few partitions.
     ASSERT_EQ(planned.ring->warnings.size(), 2u);
     const std::string warnings = planned.ring->warnings[0] + planned.ring->warnings[1];
     EXPECT_NE(warnings.find("both nodes must be up"), std::string::npos);

@@ -1,4 +1,4 @@
-// Where machines run several nodes, the advice counts and names whole machines.
+// Tests that the capacity advice counts and names whole machines if each machine runs several nodes.
 #include <gtest/gtest.h>
 
 #include "server/planning/capacity_advice.h"

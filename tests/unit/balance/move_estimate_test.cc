@@ -1,4 +1,4 @@
-// The estimate of the time that a rebalancing still needs.
+// Tests the estimate of the time that a rebalancing still needs.
 #include "server/planning/move_estimate.h"
 
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 namespace ashlar::balance {
 namespace {
 
-TEST(MoveEstimate, TheRemainingTimeIsThatOfTheSlowestNodeOnceAllHaveMadeProgress) {
+TEST(MoveEstimate, TheSlowestNodeDeterminesTheRemainingTimeOnceEveryNodeHasMadeProgress) {
     const auto at = [](std::int64_t second) { return Instant{0} + seconds(second); };
     const NodeId fast{1}, slow{2};
     server::MoveEstimate estimate;
@@ -22,7 +22,7 @@ TEST(MoveEstimate, TheRemainingTimeIsThatOfTheSlowestNodeOnceAllHaveMadeProgress
     EXPECT_EQ(estimate.seconds_left(at(121)), 0u) << "more data was added, so the rate is measured again";
 }
 
-TEST(MoveEstimate, ForgetsAFastStartOnceTheRateHasFallen) {
+TEST(MoveEstimate, TheEstimateUsesTheRecentTransferRateAndIgnoresAFastStart) {
     server::MoveEstimate estimate;
     estimate.observe(Instant{0}, NodeId{1}, 1000);
     // Half of the work is done at once, as with a tiny table. The rest proceeds at 0.2% of the total per second.

@@ -1,4 +1,5 @@
-// The effects of a new ring on a node: which data it must fetch, and when it needs a new writer ID for vector clocks.
+// Tests the effects of a new ring on a node: which data it must fetch, and when it needs a new writer ID for vector
+// clocks.
 #include <gtest/gtest.h>
 
 #include "tables/ownership_change.h"
@@ -38,7 +39,7 @@ TEST(OwnershipChange, ANewReplicaMustFetchTheDataAndNeedsANewWriterId) {
 }
 
 /// The node must keep serving reads of the other table, whose data it already holds.
-TEST(OwnershipChange, AddingReplicasToOneTableMarksNoOtherTableAsMissing) {
+TEST(OwnershipChange, RaisingOneTablesReplicaCountMakesANodeFetchOnlyThatTable) {
     ledger::Agreed before = agreed_on({1, 2, 3}, 1);
     port::Table other = before.tables.front();
     other.id = TableId{2};

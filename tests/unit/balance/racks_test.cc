@@ -1,4 +1,5 @@
-// Replicas stay in different racks while a cluster grows and shrinks, also where the replicator knows nothing of racks.
+// Tests that replicas stay in different racks while a cluster grows and shrinks, even with a replicator that ignores
+// racks.
 #include <gtest/gtest.h>
 
 #include "equal_partitions.h"
@@ -102,7 +103,7 @@ TEST_F(RacksTest, APlanThatPutsTwoReplicasInOneRackIsRefusedAndReportsTheAffecte
     EXPECT_TRUE(server::check_rack_spread(placed(crowded), placed(crowded), {})) << "no worse than today";
     join(3, 0);
     EXPECT_TRUE(server::check_rack_spread(placed(three), placed(ring_), {}));
-    // Adding a second rack to a cluster with one rack makes nothing worse.
+    // A plan that adds a second rack to a cluster with one rack is accepted, because it makes no placement worse.
     std::vector<Member> one_rack;
     for (std::uint32_t number = 0; number < 12; ++number) one_rack.push_back(in_rack(number, 0));
     ring_ = {};

@@ -1,4 +1,4 @@
-// Ring changes that operators request: plans and their rejection, removed nodes, and changes of replication.
+// Tests ring changes that operators request: plans and their rejection, removed nodes, and changes of replication.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -101,7 +101,7 @@ TEST_F(RingChangesTest, AllKeysStayReadableAfterAMemberLeaves) {
 
 /// A cluster of four nodes, of which the last is leaving. Its partitions are in the joint stage, in which writes go to
 /// both their old and their new replicas.
-class Leaving : public testing::Test {
+class LeavingMember : public testing::Test {
 protected:
     static ClusterOptions options() {
         ClusterOptions out;
@@ -110,7 +110,7 @@ protected:
         out.limits.convergence_target = seconds(24 * 3600);  // Otherwise anti-entropy would supply the missing writes.
         return out;
     }
-    Leaving() {
+    LeavingMember() {
         port::AdminRequest order{server::ChangeRing{}};
         server::RingRequest& ring = order.call.as<server::ChangeRing>()->ring;
         ring.action = Action::plan;
@@ -133,7 +133,7 @@ protected:
     TestCluster cluster{options()};
 };
 
-TEST_F(Leaving, ALeavingMemberDoesNotAcknowledgeHintsForPartitionsThatItIsHandingOver) {
+TEST_F(LeavingMember, DoesNotAcknowledgeHintsForPartitionsThatItIsHandingOver) {
     TestNode& leaver = cluster.at(4);
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
     const Bytes entry = cluster.at(1).engine->last_entry;
@@ -155,8 +155,8 @@ TEST_F(Leaving, ALeavingMemberDoesNotAcknowledgeHintsForPartitionsThatItIsHandin
 }
 
 /// A leaving member serves clients until the end, and still delivers the writes that a replica has missed.
-TEST_F(Leaving, AMemberLeavesOnlyOnceAllReplicasHaveItsWrites) {
-    // Hold back gossip, so that the replicas are compared but the rebalancing cannot take its next step.
+TEST_F(LeavingMember, LeavesOnlyAfterEveryReplicaHasTheWritesThatItCoordinated) {
+    // Withhold gossip, so that anti-entropy compares the replicas but the rebalancing cannot take its next step.
     cluster.hold_back("gossip_delta");
     cluster.run(seconds(2));
     std::vector<std::string> written;
@@ -178,7 +178,7 @@ TEST_F(Leaving, AMemberLeavesOnlyOnceAllReplicasHaveItsWrites) {
     EXPECT_EQ(lacking, 0u) << "of " << written.size();
 }
 
-TEST_F(RingChangesTest, TheScalingAdviceCountsNodesWhateverTheirCapacity) {
+TEST_F(RingChangesTest, TheScalingAdviceCountsEachNodeOnceRegardlessOfItsCapacity) {
     server::RingRequest request = plan();
     request.capacity = {{"node 1", 3}};
     begin(request);

@@ -1,4 +1,4 @@
-// Which members the cluster metadata keeps when a new plan supersedes a rebalancing that has not ended.
+// Tests which members the cluster metadata keeps when a new plan supersedes a rebalancing that has not ended.
 #include <gtest/gtest.h>
 
 #include "balance/ring_plan.h"

@@ -168,7 +168,7 @@ private:
 };
 
 /// With two data centres, dc1 consists of the nodes 2 and 4.
-TEST(WayOut, ATableStoredOnlyInALostDataCentreDoesNotBlockTheForceRemoval) {
+TEST(InterruptedRebalancing, ATableStoredOnlyInALostDataCentreDoesNotBlockTheForceRemoval) {
     ModelCluster cluster(2, "datacentre_aware", 2);
     cluster.add_table_in("dc1");
     RingEdit edit;
@@ -180,7 +180,7 @@ TEST(WayOut, ATableStoredOnlyInALostDataCentreDoesNotBlockTheForceRemoval) {
     EXPECT_EQ(cluster.lost(), 0u);
 }
 
-TEST(WayOut, ADataCentreCannotLeaveWithTheLastCopyOfATable) {
+TEST(InterruptedRebalancing, ADataCentreCannotLeaveWithTheLastCopyOfATable) {
     ModelCluster cluster(2, "datacentre_aware", 2);
     cluster.add_table_in("dc1");
     RingEdit edit;
@@ -208,8 +208,8 @@ struct Change {
     RingEdit edit;
     const char* replicator = "datacentre_aware";  ///< The replicator before the change.
     std::uint32_t centres = 1;
-    /// The lowest replication factor with which this change is tested. Some changes need more than one replica, or the
-    /// plan to force-remove the dead node would be rejected for discarding the only copies of some data.
+    /// The lowest replica count with which this change is tested. Some changes need more than one replica, because the
+    /// dead node would otherwise hold the only copy of some data, and its force-removal would be rejected.
     std::uint32_t replicas = 1;
 };
 
@@ -257,7 +257,7 @@ const std::vector<std::pair<const char*, std::function<void(ModelCluster&)>>> me
      }},
 };
 
-TEST(WayOut, ForceRemovingADeadNodeCompletesARebalancingFromAnyStage) {
+TEST(InterruptedRebalancing, ForceRemovingADeadNodeCompletesARebalancingFromAnyStage) {
     // Sanitizer builds run only one scenario in 29, because all of them would take a quarter of an hour.
     const std::size_t one_in = std::getenv("ASHLAR_BRIEF") == nullptr ? 1 : 29;
     std::size_t scenes = 0, tried = 0, overtaken = 0;
@@ -312,7 +312,7 @@ TEST(WayOut, ForceRemovingADeadNodeCompletesARebalancingFromAnyStage) {
     EXPECT_GT(overtaken, 100u / one_in) << "some die while their partitions change owners";
 }
 
-TEST(WayOut, CancellingARebalancingKeepsTableChangesMadeInTheMeantime) {
+TEST(InterruptedRebalancing, CancellingARebalancingKeepsTableChangesMadeInTheMeantime) {
     for (int steps = 0; steps < 5; ++steps) {
         ModelCluster cluster(2);
         const std::set<NodeId> before = cluster.members();
@@ -339,7 +339,7 @@ std::vector<std::set<NodeId>> all_holders(const ModelCluster& cluster) {
     return out;
 }
 
-TEST(WayOut, TheReplicatorCanBeChangedAndChangedBack) {
+TEST(InterruptedRebalancing, TheReplicatorCanBeChangedAndChangedBack) {
     RingEdit by_datacentre, next_nodes;
     by_datacentre.replicator = "datacentre_aware";
     next_nodes.replicator = "simple";
@@ -374,7 +374,7 @@ TEST(WayOut, TheReplicatorCanBeChangedAndChangedBack) {
     }
 }
 
-TEST(WayOut, ChangingTheReplicatorFailsAndNamesATableThatItCouldNotServe) {
+TEST(InterruptedRebalancing, ChangingTheReplicatorFailsAndNamesATableThatItCouldNotServe) {
     ModelCluster cluster(2, "datacentre_aware", 2);
     RingEdit named, next_nodes;
     named.replication = {{table, Replication{0, {{"dc1", 2}, {"dc2", 1}}}}};
@@ -388,7 +388,7 @@ TEST(WayOut, ChangingTheReplicatorFailsAndNamesATableThatItCouldNotServe) {
 }
 
 /// The cancellation must fail, and must not revert the change of the replica count that followed the force-removal.
-TEST(WayOut, CancellingAForceRemovalFailsAndRevertsNoTable) {
+TEST(InterruptedRebalancing, AForceRemovalCannotBeCancelledAndTheAttemptKeepsALaterReplicaCount) {
     ModelCluster cluster(2);
     cluster.add_table(3);  // With this table, raising the first table to 3 replicas leaves the ring unchanged.
     cluster.die(NodeId{3}, true);
@@ -400,7 +400,7 @@ TEST(WayOut, CancellingAForceRemovalFailsAndRevertsNoTable) {
     EXPECT_EQ(cluster.state().tables[0].replication.replicas, 3u);
 }
 
-TEST(WayOut, CancellingAChangeOfReplicationRevertsTheTable) {
+TEST(InterruptedRebalancing, CancellingAReplicaCountChangeRestoresTheOldCount) {
     ModelCluster cluster(2);
     ASSERT_TRUE(cluster.plan(replicas(3)));
     ASSERT_TRUE(cluster.cancel());

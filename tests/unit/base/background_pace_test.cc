@@ -1,4 +1,4 @@
-// The pace of background work, against a model of a node whose requests get slower the more of that work it does.
+// Tests the throttling of background work against a model of a node whose requests get slower as that work increases.
 #include "base/background_pace.h"
 
 #include <gtest/gtest.h>
@@ -105,7 +105,7 @@ TEST(BackgroundPace, WorkIsThrottledForDelayedReadsEvenIfWritesAreAlwaysSlow) {
     EXPECT_LT(node.run(120, true).bytes_per_second, 3 * node.one_percent_at);
 }
 
-TEST(BackgroundPace, TheBaselineLatencyAdaptsToSlowerRequestsWhileWorkContinues) {
+TEST(BackgroundPace, AdaptsItsBaselineLatencyWhenRequestsSlowDownForOtherReasons) {
     PacedNode node;
     node.run(10, false);
     node.run(10, true);
@@ -122,14 +122,14 @@ TEST(BackgroundPace, WorkIsThrottledAfterAStartUntilTheBaselineLatencyIsKnown) {
     EXPECT_LT(node.pace.quiet_p99(Request::read), microseconds(500));
 }
 
-TEST(BackgroundPace, TheThrottlingPressureOfAnOverloadedNodeEqualsItsLoad) {
+TEST(BackgroundPace, AnOverloadedNodeThrottlesBackgroundWorkInProportionToItsLoad) {
     PacedNode node;
     node.load_milli = 900;
     node.run(2, true);
     EXPECT_EQ(node.pace.pressure_milli(), 900u);
 }
 
-TEST(BackgroundThrottle, ConcurrentStepsShareTheAllowedRate) {
+TEST(BackgroundThrottle, ConcurrentBackgroundStepsShareOneRateLimit) {
     Throttle throttle;
     const Instant now{5'000'000};
     const std::uint64_t rate = Throttle::rate_at(300);
@@ -139,7 +139,7 @@ TEST(BackgroundThrottle, ConcurrentStepsShareTheAllowedRate) {
     EXPECT_EQ(throttle.pause_after(now + seconds(60), rate, 0), Duration{0});
 }
 
-TEST(Throttle, KeepsAGuaranteedRateUnderAnyPressureAlthoughEachStepTakesTime) {
+TEST(Throttle, DeliversTheGuaranteedRateUnderHeavyLoadEvenIfEachStepTakesTime) {
     BackgroundPace pace(50);
     pace.guarantee(32 << 20);
     Throttle throttle;

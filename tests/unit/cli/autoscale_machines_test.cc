@@ -95,7 +95,7 @@ TEST(AutoscaleMachines, ACommandThatHangsIsKilledAndCountsAsFailed) {
     EXPECT_TRUE(commands.ended().empty());
 }
 
-TEST(AutoscaleMachines, NewMachinesGoToTheEmptiestRackCountingWaitingAndRequestedNodes) {
+TEST(AutoscaleMachines, ANewMachineGoesToTheRackWithTheFewestMembersWaitingNodesAndRequests) {
     East east(3);
     Autoscale scale(growing);
     east.add("spare", false).rack = "r1";
@@ -170,7 +170,7 @@ TEST(AutoscaleMachines, AMachineIsReleasedOnceItsNodeHasLeft) {
     EXPECT_TRUE(scale.next(east.seen, 60).empty()) << "once";
 }
 
-TEST(AutoscaleMachines, TheMachineOfAManuallyNamedNodeIsNotTreatedAsTheAutoscalersOwn) {
+TEST(AutoscaleMachines, AMachineThatAnOperatorNamedIsNotTreatedAsStartedByTheAutoscaler) {
     East east(4);
     east.seen.nodes[3].name = "shop-4";
     east.seen.nodes[3].member = false;
@@ -211,7 +211,7 @@ TEST(AutoscaleMachines, AMachineIsNotReleasedIfItsRemovalIsCancelled) {
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
 
-TEST(AutoscaleMachines, AMachineIsReleasedOnlyOnceEvenIfItSeemsAliveAgain) {
+TEST(AutoscaleMachines, AMachineIsReleasedOnlyOnceEvenIfItsRemovedNodeReappearsAsAlive) {
     East east(4);
     for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = 7;
     east.seen.epoch = 7;

@@ -81,7 +81,7 @@ struct Cloud : East {
 using Does = Cloud::Does;
 const Rules returning{.most = 9, .adds = true, .replace_dead_after = 600, .returns = true};
 
-TEST(AutoscaleMemory, ARackThatSuppliesNoMachinesIsAvoidedAfterThreeAttempts) {
+TEST(AutoscaleFailures, ARackThatSuppliesNoMachinesIsAvoidedAfterThreeAttempts) {
     Cloud cloud(growing, 4);
     cloud.racks["r1"] = Does::fails;
     cloud.pass(3);
@@ -98,7 +98,7 @@ TEST(AutoscaleMemory, ARackThatSuppliesNoMachinesIsAvoidedAfterThreeAttempts) {
     EXPECT_EQ(cloud.asked, (Asked{"10 east-5 r3", "10 east-6 r2"})) << "the next rise does not wait for it again";
 }
 
-TEST(AutoscaleMemory, AFailedRackGetsOneAttemptLaterAndIsUsedOnceItRecovers) {
+TEST(AutoscaleFailures, AFailedRackIsRetriedOnceAfterAPauseAndUsedAgainWhenItRecovers) {
     Cloud cloud(growing, 4);
     cloud.racks["r1"] = Does::fails;
     cloud.pass(40);
@@ -113,7 +113,7 @@ TEST(AutoscaleMemory, AFailedRackGetsOneAttemptLaterAndIsUsedOnceItRecovers) {
     EXPECT_EQ(memory_text(cloud.scale.memory(), 0, 0), "") << "all is forgiven";
 }
 
-TEST(AutoscaleMemory, TheThirdRackIsUsedWhenRequestsInTwoRacksFailHangOrNeverJoin) {
+TEST(AutoscaleFailures, AMachineIsRequestedInAThirdRackAfterTwoRacksFailedToSupplyANode) {
     const auto asked = [](Does first, Does second) {
         Cloud cloud(returning, 4);
         cloud.racks = {{"r1", first}, {"r2", second}};
@@ -127,7 +127,7 @@ TEST(AutoscaleMemory, TheThirdRackIsUsedWhenRequestsInTwoRacksFailHangOrNeverJoi
               (Asked{"0 east-4 r1", "10 east-4 r2", "25 return east-4 r2", "25 east-5 r3"}));
 }
 
-TEST(AutoscaleMemory, AWorkingRackIsTriedBeforeRacksWhoseMachinesNeverJoinAreRetried) {
+TEST(AutoscaleFailures, AnUntriedRackIsPreferredToRacksWhoseMachinesNeverJoined) {
     Cloud cloud(returning, 6);
     for (const char* name : {"a", "b"}) cloud.add(name, true);
     cloud.set_advice("short", 5, 6);
@@ -136,7 +136,7 @@ TEST(AutoscaleMemory, AWorkingRackIsTriedBeforeRacksWhoseMachinesNeverJoinAreRet
     EXPECT_EQ(cloud.asked.back(), "60 east-8 r5");
 }
 
-TEST(AutoscaleMemory, SimultaneousFailedRequestsInARackCountAsOneAttemptForTheBackoff) {
+TEST(AutoscaleFailures, SimultaneousFailedRequestsInARackCountAsOneAttemptForTheBackoff) {
     Cloud cloud(growing, 6);
     for (thrift::NodeStanding& node : cloud.seen.nodes) node.rack = "r1";
     cloud.racks["r1"] = Does::fails;
@@ -145,7 +145,7 @@ TEST(AutoscaleMemory, SimultaneousFailedRequestsInARackCountAsOneAttemptForTheBa
               (Asked{"0 east-4 r1", "0 east-5 r1", "0 east-6 r1", "1 east-4 r1", "1 east-5 r1", "1 east-6 r1"}));
 }
 
-TEST(AutoscaleMemory, IfAllRacksFailEachIsRetriedTwiceAnHourUntilOneWorks) {
+TEST(AutoscaleFailures, IfAllRacksFailEachIsRetriedTwiceAnHourUntilARequestSucceeds) {
     Cloud cloud(growing, 4);
     cloud.racks = {{"r1", Does::fails}, {"r2", Does::fails}, {"r3", Does::fails}};
     cloud.pass(180);
@@ -160,7 +160,7 @@ TEST(AutoscaleMemory, IfAllRacksFailEachIsRetriedTwiceAnHourUntilOneWorks) {
     EXPECT_EQ(cloud.seen.advice[0].have, 4);
 }
 
-TEST(AutoscaleMemory, AMachineThatNeverJoinsIsReleasedAndTheNextHasAnotherNameAndRack) {
+TEST(AutoscaleFailures, AMachineThatNeverJoinsIsReleasedAndReplacedUnderANewNameInAnotherRack) {
     Cloud cloud(returning, 4);
     cloud.racks["r1"] = Does::never_joins;
     cloud.pass(80);
@@ -171,7 +171,7 @@ TEST(AutoscaleMemory, AMachineThatNeverJoinsIsReleasedAndTheNextHasAnotherNameAn
         << "after an hour the name is free again";
 }
 
-TEST(AutoscaleMemory, AFailedReleaseOfAMachineIsRetriedEvenWhenNoMoreNodesAreNeeded) {
+TEST(AutoscaleFailures, AFailedReleaseOfAMachineIsRetriedEvenWhenNoMoreNodesAreNeeded) {
     Cloud cloud(returning, 4);
     cloud.racks["r1"] = Does::never_joins;
     cloud.returns_well = false;
@@ -185,7 +185,7 @@ TEST(AutoscaleMemory, AFailedReleaseOfAMachineIsRetriedEvenWhenNoMoreNodesAreNee
     EXPECT_EQ(cloud.status(), "");
 }
 
-TEST(AutoscaleMemory, UnreleasedMachinesThatNeverJoinedCountTowardsMaxNodes) {
+TEST(AutoscaleFailures, UnreleasedMachinesThatNeverJoinedCountTowardsMaxNodes) {
     Cloud cloud({.most = 5, .adds = true}, 4);
     cloud.racks = {{"r1", Does::never_joins}, {"r2", Does::never_joins}, {"r3", Does::never_joins}};
     cloud.pass(600);
@@ -199,14 +199,14 @@ TEST(AutoscaleMemory, UnreleasedMachinesThatNeverJoinedCountTowardsMaxNodes) {
     EXPECT_TRUE(cloud.seen.nodes.back().member);
 }
 
-TEST(AutoscaleMemory, AtMaxNodesAMachineThatNeverJoinedIsReleasedBeforeTheNextIsRequested) {
+TEST(AutoscaleFailures, AtMaxNodesAMachineThatNeverJoinedIsReleasedBeforeTheNextIsRequested) {
     Cloud cloud({.most = 4, .adds = true, .returns = true}, 4);
     cloud.racks["r1"] = Does::never_joins;
     cloud.pass(20);
     EXPECT_EQ(cloud.asked, (Asked{"0 east-4 r1", "15 return east-4 r1", "16 east-5 r2"}));
 }
 
-TEST(AutoscaleMemory, ANodeThatAppearsAfterItsMachineWasReleasedIsNotAdded) {
+TEST(AutoscaleFailures, ANodeThatAppearsAfterItsMachineWasReleasedIsNotAdded) {
     Cloud cloud(returning, 4);
     cloud.racks = {{"r1", Does::never_joins}, {"r2", Does::never_joins}};
     cloud.pass(16);
@@ -215,7 +215,7 @@ TEST(AutoscaleMemory, ANodeThatAppearsAfterItsMachineWasReleasedIsNotAdded) {
     EXPECT_FALSE(cloud.seen.nodes.back().member);
 }
 
-TEST(AutoscaleMemory, ADeadNodeInAFailedRackIsReplacedElsewhereAndTheRackIsUsedAgainLater) {
+TEST(AutoscaleFailures, ADeadNodeIsReplacedInAnotherRackWhileItsOwnRackSuppliesNoMachines) {
     Cloud cloud(returning, 3);
     cloud.racks["r3"] = Does::fails;
     cloud.kill(2);
@@ -231,7 +231,7 @@ TEST(AutoscaleMemory, ADeadNodeInAFailedRackIsReplacedElsewhereAndTheRackIsUsedA
     EXPECT_TRUE(cloud.asked.back().ends_with(" r3")) << "no node stands there, so it is the emptiest";
 }
 
-TEST(AutoscaleMemory, TwoDeadNodesAreNotReplacedAndTheStatusSaysWhy) {
+TEST(AutoscaleFailures, TwoDeadNodesAreNotReplacedAndTheStatusSaysWhy) {
     Cloud cloud(returning, 3);
     cloud.kill(1);
     cloud.kill(2);
@@ -242,7 +242,7 @@ TEST(AutoscaleMemory, TwoDeadNodesAreNotReplacedAndTheStatusSaysWhy) {
               "partition: restart or force-remove them");
 }
 
-TEST(AutoscaleMemory, RestartingTheAutoscalerEveryMinuteDoesNotChangeItsDecisions) {
+TEST(AutoscaleFailures, RestartingTheAutoscalerEveryMinuteDoesNotChangeItsDecisions) {
     Cloud steady(returning, 4), restless(returning, 4);
     steady.racks = restless.racks = {{"r1", Does::fails}, {"r2", Does::never_joins}};
     steady.pass(25);
@@ -256,7 +256,7 @@ TEST(AutoscaleMemory, RestartingTheAutoscalerEveryMinuteDoesNotChangeItsDecision
     EXPECT_EQ(restless.status(), steady.status());
 }
 
-TEST(AutoscaleMemory, AnUnfinishedAddCommandIsRunAgainAfterTheAutoscalerRestarts) {
+TEST(AutoscaleFailures, AnUnfinishedAddCommandIsRunAgainAfterTheAutoscalerRestarts) {
     Cloud cloud(growing, 4);
     cloud.racks["r1"] = Does::hangs;
     cloud.pass(2);
@@ -265,7 +265,7 @@ TEST(AutoscaleMemory, AnUnfinishedAddCommandIsRunAgainAfterTheAutoscalerRestarts
     EXPECT_EQ(cloud.asked, (Asked{"0 east-4 r1", "2 east-4 r1"}));
 }
 
-TEST(AutoscaleMemory, TheSavedStatePreservesSpecialCharactersAndSkipsInvalidLines) {
+TEST(AutoscaleFailures, TheSavedStatePreservesSpecialCharactersAndSkipsInvalidLines) {
     Memory memory;
     memory.racks[{"east", "hall \"b\" 2"}] = {4, 90, true, "it ended \\ badly"};
     const std::string text = memory_text(memory, 100, 5000);
@@ -283,7 +283,7 @@ TEST(AutoscaleMemory, TheSavedStatePreservesSpecialCharactersAndSkipsInvalidLine
     EXPECT_EQ(read.orders.at("east-5").since, 20) << "by a clock that is ahead";
 }
 
-TEST(AutoscaleMemory, ARejectedPlanIsShownInTheStatusUntilTheNextPoll) {
+TEST(AutoscaleFailures, ARejectedPlanIsShownInTheStatusUntilTheNextPoll) {
     East east(3);
     Autoscale scale(growing);
     scale.refused("east", "a cannot be added: its disk is too small");

@@ -52,7 +52,7 @@ TEST(Autoscale, NeverExceedsMaxNodes) {
     for (const Step& step : scale.next(full.seen, 15)) EXPECT_EQ(step.kind, Kind::none);
 }
 
-TEST(Autoscale, ADryRunReportsARequestEachTimeTheClusterNeedsANode) {
+TEST(Autoscale, ADryRunReportsTheMachineItWouldRequestEachTimeTheClusterNeedsANode) {
     East east(3);
     Autoscale scale(growing);
     for (const std::int64_t now : {0, 3600}) {
@@ -138,7 +138,7 @@ TEST(Autoscale, CancelsTheRemovalOfANodeThatIsNeededAgain) {
     ASSERT_EQ(steps.size(), 1u) << "nobody has agreed yet";
     EXPECT_EQ(steps[0].kind, Kind::cancel);
     EXPECT_EQ(steps[0].sentence, "") << "once";
-    // A new autoscaler also cancels the removal, which another instance or an earlier run may have started.
+    // A new autoscaler also cancels the removal, although another instance or an earlier run started it.
     EXPECT_EQ(Autoscale({.most = 9}).next(east.seen, 0).at(0).kind, Kind::cancel);
     EXPECT_TRUE(Autoscale({.most = 3}).next(east.seen, 0).empty());
     EXPECT_TRUE(Autoscale({.most = 9, .least = 4}).next(east.seen, 0).empty()) << "people let it go";
@@ -226,7 +226,8 @@ TEST(Autoscale, TheReplacementOfADeadNodeIsRequestedOnceAndThenAdded) {
               "east-3 is down: replacing it with east-5. Release the machine of east-3 yourself, and never restart the "
               "node with its old data directory");
     scale.gave_up("east-3");
-    // The name east-3 is not reused. Its machine may still exist, and the add command would then start no new one.
+    // The name east-3 is not reused. Its machine may still exist, in which case the add command would start no new
+    // machine.
     east.seen.nodes[4].member = true;
     east.seen.nodes[2].member = false;
     east.set_advice("short", 4, 5);

@@ -39,7 +39,7 @@ ThisCluster cluster(const std::string& id, const std::string& node, const std::s
     return out;
 }
 
-class Place : public testing::Test {
+class SharedBackupStore : public testing::Test {
 protected:
     void SetUp() override {
         std::string path = std::filesystem::temp_directory_path() / "ashlar-place.XXXXXX";
@@ -79,7 +79,7 @@ protected:
 
 const std::string n1 = "1111111111111101", n2 = "1111111111111102", n3 = "1111111111111103";
 
-TEST_F(Place, ClustersWithTheSameNameEachFindTheirOwnBackup) {
+TEST_F(SharedBackupStore, ClustersWithTheSameNameEachFindTheirOwnBackup) {
     add(made("20260101-000000", orders_id, n1));
     add(made("20260102-000000", wiki_id, n2));
     EXPECT_EQ(found(cluster(orders_id, n1)), "20260101-000000");
@@ -89,7 +89,7 @@ TEST_F(Place, ClustersWithTheSameNameEachFindTheirOwnBackup) {
     EXPECT_EQ(found(cluster(wiki_id, n2), "ashlar"), "20260102-000000") << "its own of several with one name";
 }
 
-TEST_F(Place, ANewClusterMatchesABackupByNodeNamesOrAsksTheUser) {
+TEST_F(SharedBackupStore, ANewClusterFindsABackupByItsNodeNamesOrElseAsksTheUserToChoose) {
     add(made("20260101-000000", orders_id, n1));
     add(made("20260102-000000", wiki_id, n2));
     auto again = cluster("00000000000000cc", n3);
@@ -104,7 +104,7 @@ TEST_F(Place, ANewClusterMatchesABackupByNodeNamesOrAsksTheUser) {
     EXPECT_EQ(find(again, "nobody").failure().exit, Exit::not_found);
 }
 
-TEST_F(Place, BackupsWithoutAClusterIdAreMatchedByClusterNameAndTheUserIsTold) {
+TEST_F(SharedBackupStore, ABackupWithoutAClusterIdIsMatchedByClusterNameWithANoteToTheUser) {
     add(made("20260101-000000", "", n1));
     add(made("20260102-000000", "", n2));
     add(made("20260103-000000", wiki_id, n2));
@@ -114,7 +114,7 @@ TEST_F(Place, BackupsWithoutAClusterIdAreMatchedByClusterNameAndTheUserIsTold) {
     EXPECT_FALSE(own->guessed);
 }
 
-TEST_F(Place, ACompleteBackupIsPreferredAndANewerPartialOneIsMentioned) {
+TEST_F(SharedBackupStore, ACompleteBackupIsChosenOverANewerPartialBackupWithANoteToTheUser) {
     add(made("20260101-000000", orders_id, n1));
     Manifest half = made("20260102-000000", orders_id, n1);
     half.missing = {"n9"};
@@ -129,7 +129,7 @@ TEST_F(Place, ACompleteBackupIsPreferredAndANewerPartialOneIsMentioned) {
     EXPECT_EQ(find(cluster(orders_id, n1))->lacks, (std::vector<std::string>{"default"}));
 }
 
-TEST_F(Place, ADamagedManifestIsSkippedAndAnOlderBackupIsFound) {
+TEST_F(SharedBackupStore, ADamagedManifestIsSkippedAndAnOlderBackupIsFound) {
     add(made("20260101-000000", orders_id, n1));
     write("20260102-000000.backup", "{\"ashlar_backup\":");
     auto found = find(cluster(orders_id, n1));
@@ -138,7 +138,7 @@ TEST_F(Place, ADamagedManifestIsSkippedAndAnOlderBackupIsFound) {
     EXPECT_FALSE(find(cluster(wiki_id, n2))) << "it may be the one";
 }
 
-TEST(Retention, PartialBackupsNeverCauseCompleteOnesToBePruned) {
+TEST(BackupRetention, PartialBackupsNeverCauseCompleteOnesToBePruned) {
     BackupPrune rule;
     rule.last = 2;
     const std::vector<std::string> whole = {"20260101-000000", "20260102-000000"};
@@ -149,7 +149,7 @@ TEST(Retention, PartialBackupsNeverCauseCompleteOnesToBePruned) {
     EXPECT_EQ(kept(all, {}, rule), (std::set<std::string>{"20260104-000000", "20260105-000000"}));
 }
 
-TEST_F(Place, DeletingAnAbandonedBackupKeepsTheFilesOfARunningOne) {
+TEST_F(SharedBackupStore, DeletingAnAbandonedBackupKeepsTheFilesOfABackupInProgress) {
     Manifest broken = made("20260102-000000", orders_id, n1);
     broken.given_up = true;
     EXPECT_FALSE(is_being_made(broken, import::now_us()));
@@ -168,7 +168,7 @@ TEST_F(Place, DeletingAnAbandonedBackupKeepsTheFilesOfARunningOne) {
                                               n2 + "-not-listed-yet.data"}));
 }
 
-TEST_F(Place, OnlyThisClustersDamagedOrEmptyManifestsMayBePruned) {
+TEST_F(SharedBackupStore, OnlyThisClustersBackupsWithADamagedOrEmptyManifestArePrunedAsBroken) {
     auto text_of = [](const char* id, const char* cluster_id, const std::string& node) {
         Manifest manifest = made(id, cluster_id, node);
         manifest.nodes[0].files = {{"f", node + "-f-" + id + ".data", 4, 1}};
@@ -205,7 +205,7 @@ TEST_F(Place, OnlyThisClustersDamagedOrEmptyManifestsMayBePruned) {
     EXPECT_TRUE(broken_backups(*store_, *contents, orders, "").empty());
 }
 
-TEST_F(Place, AnotherClustersDamagedManifestKeepsItsFilesAndDoesNotBlockDeletingOurBackup) {
+TEST_F(SharedBackupStore, DeletingABackupKeepsTheFilesOfAnotherClusterWhoseManifestIsDamaged) {
     add(made("20260101-000000", orders_id, n1));
     add(made("20260102-000000", wiki_id, n2));
     auto text = store_->read_whole("20260102-000000.backup", manifest_bytes_max);
@@ -225,7 +225,7 @@ Manifest counted(const std::string& id, const std::string& cluster_id, const std
     return out;
 }
 
-TEST_F(Place, ARestoreAsksWhichBackupToUseIfTheClusterMayHaveBeenRebuiltOrEmptied) {
+TEST_F(SharedBackupStore, ARestoreAsksWhichBackupToUseIfTheClusterMayHaveBeenRebuiltOrEmptied) {
     const auto restored = [this](const std::string& named = "") {
         auto out = find_backup(*store_, {"", named, true, true}, cluster(wiki_id, n2));
         return out ? out->manifest.id : out.failure().sentence;
@@ -244,7 +244,7 @@ TEST_F(Place, ARestoreAsksWhichBackupToUseIfTheClusterMayHaveBeenRebuiltOrEmptie
     EXPECT_NE(restored().find("There may have been a newer backup"), std::string::npos) << restored();
 }
 
-TEST_F(Place, ABackupIdMayBeShortenedToItsStartTimeUnlessThatIsAmbiguous) {
+TEST_F(SharedBackupStore, ABackupIdMayBeShortenedToItsStartTimeUnlessThatIsAmbiguous) {
     add(made("20260101-000000-0000000a", orders_id, n1));
     EXPECT_EQ(*full_backup_id(*contents_of(*store_), "20260101-000000"), "20260101-000000-0000000a");
     EXPECT_EQ(*full_backup_id(*contents_of(*store_), "20260101"), "20260101");

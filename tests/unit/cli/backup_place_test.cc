@@ -12,7 +12,7 @@
 namespace ashlar::cli::backup {
 namespace {
 
-TEST(Listed, ParsesTheSizesAndPathsThatListCommandsPrint) {
+TEST(BackupStoreListing, ParsesTheSizesAndPathsThatListCommandsPrint) {
     const std::string name = "20260131-235959.backup";
     for (const char* line :
          {"123;20260131-235959.backup", "      123 20260131-235959.backup",
@@ -35,7 +35,7 @@ TEST(BackupFile, AFileIsRecognisedUnderTheObjectNamesOfOldAndNewReleases) {
     EXPECT_NE(old.identity("00ab"), made.identity("00ac"));
 }
 
-TEST(Contents, AFilesSizeIsCheckedOnlyIfTheExpectedSizeIsKnown) {
+TEST(BackupStoreContents, AFilesSizeIsCheckedOnlyIfTheExpectedSizeIsKnown) {
     BackupFile file{"f", "o", 100, 1};
     Contents contents;
     EXPECT_FALSE(has_size(contents, file, true));
@@ -51,7 +51,7 @@ TEST(Contents, AFilesSizeIsCheckedOnlyIfTheExpectedSizeIsKnown) {
     EXPECT_FALSE(has_size(contents, file, false));
 }
 
-TEST(Retention, KeepsTheNewestBackupOfEachDayWeekOrMonth) {
+TEST(BackupRetention, KeepsTheNewestBackupOfEachDayWeekOrMonth) {
     const std::vector<std::string> ids = {"20251231-230000", "20260101-010000", "20260104-235959", "20260105-000000",
                                           "20260105-120000", "20260112-000000", "20260301-000000"};
     BackupPrune rule;
@@ -72,7 +72,7 @@ TEST(Retention, KeepsTheNewestBackupOfEachDayWeekOrMonth) {
     EXPECT_EQ(kept(ids, rule).size(), ids.size());
 }
 
-TEST(Room, NamesTheNodeThatLacksTheMostDiskSpace) {
+TEST(BackupDiskSpace, NamesTheNodeThatLacksTheMostDiskSpace) {
     const std::vector<NodeRoom> nodes = {{"a", 1, 100}, {"b", 1, 50}, {"c", 2, 120}};
     EXPECT_EQ(shortage_of(nodes, 200).node, nullptr);
     ASSERT_NE(shortage_of(nodes, 260).node, nullptr);
@@ -82,7 +82,7 @@ TEST(Room, NamesTheNodeThatLacksTheMostDiskSpace) {
     EXPECT_EQ(shortage_of({}, 400).node, nullptr);
 }
 
-TEST(SideBySide, RunsEachTaskOnceAndStopsAfterAFailure) {
+TEST(SideBySide, RunsEachParallelTaskOnceAndStartsNoMoreAfterAFailure) {
     std::vector<std::atomic<int>> calls(1000);
     std::vector<std::atomic<int>> lanes(4);
     EXPECT_TRUE(side_by_side(calls.size(), lanes.size(), [&](std::size_t i, std::size_t lane) -> Result<Done> {

@@ -25,7 +25,7 @@ Manifest example() {
     return out;
 }
 
-TEST(Manifest, IsUnchangedAfterBeingWrittenAndParsed) {
+TEST(BackupManifest, IsUnchangedAfterBeingWrittenAndParsed) {
     const std::string text = manifest_text(example());
     auto back = manifest_from(text, "it");
     ASSERT_TRUE(back) << back.failure().sentence;
@@ -37,7 +37,7 @@ TEST(Manifest, IsUnchangedAfterBeingWrittenAndParsed) {
     EXPECT_TRUE(back->given_up);
 }
 
-TEST(Manifest, EveryTruncationAndEveryChangedByteIsRejected) {
+TEST(BackupManifest, EveryTruncationAndEveryChangedByteIsRejected) {
     const std::string text = manifest_text(example());
     for (std::size_t at = 0; at < text.size(); ++at) {
         EXPECT_FALSE(manifest_from(text.substr(0, at), "it")) << at;
@@ -47,7 +47,7 @@ TEST(Manifest, EveryTruncationAndEveryChangedByteIsRejected) {
     }
 }
 
-TEST(Manifest, AnUnsafeFileNameIsRejected) {
+TEST(BackupManifest, AnUnsafeFileNameIsRejected) {
     for (const char* name : {"../x", "/x", ".x", "", "a b", "a\n", "$(x)"}) {
         Manifest bad = example();
         bad.nodes[0].files[0].object = name;
@@ -58,7 +58,7 @@ TEST(Manifest, AnUnsafeFileNameIsRejected) {
     }
 }
 
-TEST(Coverage, TheWriteLevelDeterminesHowManyReplicasHoldAnAcknowledgedWrite) {
+TEST(BackupCoverage, TheWriteLevelDeterminesHowManyReplicasHoldAnAcknowledgedWrite) {
     const auto& level = thrift::g_ashlar_constants;
     thrift::TableDescription table;
     const std::vector<Copies> three = {{"", 3, 3}}, alone = {{"", 3, 1}}, two_places = {{"east", 3, 3}, {"west", 3, 3}};
@@ -78,7 +78,7 @@ TEST(Coverage, TheWriteLevelDeterminesHowManyReplicasHoldAnAcknowledgedWrite) {
     EXPECT_EQ(copies(level.LEVEL_COUNT, three), 3);
 }
 
-TEST(Coverage, ATableIsIncompleteIfNodesMissingFromTheBackupMayHoldAllCopiesOfAWrite) {
+TEST(BackupCoverage, ATableIsIncompleteIfAnAcknowledgedWriteMayExistOnlyOnNodesNotBackedUp) {
     const Manifest manifest = example();
     EXPECT_TRUE(uncovered(manifest.tables, 0).empty());
     EXPECT_EQ(uncovered(manifest.tables, 1), (std::vector<std::string>{"log"}));

@@ -98,7 +98,7 @@ TEST(BenchValues, AValueWithAChangedByteOrFromAnotherKeyIsDetected) {
     EXPECT_EQ(ours.read(17, value).version, 0u);
 }
 
-TEST(BenchHistory, AVersionCountsAsStaleOnlyAfterALaterNonConcurrentWriteSucceeded) {
+TEST(BenchHistory, AValueCountsAsStaleOnlyOnceAWriteThatBeganAfterItHasSucceeded) {
     using Outcome = History::Outcome;
     History history(1);
     EXPECT_EQ(history.begin(0), 1u);
@@ -138,7 +138,7 @@ TEST(BenchRedis, EncodesRequestsAndFindsTheEndOfEachResponse) {
     EXPECT_FALSE(redis->read(Call::put, "-OOM no memory\r\n").is_done);
 }
 
-TEST(BenchReport, TheChartHasARowForEachLatencyBucket) {
+TEST(BenchReport, TheLatencyChartHasARowForEachHistogramBucket) {
     std::vector<Second> seconds(4, Second{1'000, 0, 80, 250, 900});
     seconds[2] = {10, 0, 80, 25'000, 90'000};
     seconds[3] = {};

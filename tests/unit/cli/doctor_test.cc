@@ -47,7 +47,7 @@ TEST(Doctor, SuggestsTheSystemdSettingsThatGiveAccessToTheDataDirectory) {
     EXPECT_EQ(lines_for("/var/lib/ashlar", old), "");
 }
 
-class Disks : public testing::Test {
+class DoctorDiskCheck : public testing::Test {
 protected:
     /// Creates a fake sysfs directory for a disk that reports itself as rotational.
     std::string disk(const std::string& path, const std::string& maker = "") {
@@ -61,7 +61,7 @@ protected:
     TestFolder folder_;
 };
 
-TEST_F(Disks, VirtualDisksDoNotCountAsRotatingEvenIfTheyClaimTo) {
+TEST_F(DoctorDiskCheck, VirtualDisksDoNotCountAsRotatingEvenIfTheyClaimTo) {
     const std::string real = disk("pci0/ata1/block/sda", "ATA");
     EXPECT_TRUE(is_rotating(real));
     files::create_directories(real + "/sda1");

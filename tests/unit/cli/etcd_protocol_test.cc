@@ -1,4 +1,4 @@
-// How `ashlar bench --etcd` frames requests and reads responses.
+// Tests how `ashlar bench --etcd` frames requests and reads responses.
 #include <gtest/gtest.h>
 
 #include "bench/grpc_frames.h"

@@ -60,7 +60,7 @@ int verdict(const std::string& authority, const std::string& certificate, int pu
     return out;
 }
 
-class Keys : public ::testing::Test {
+class CertCommand : public ::testing::Test {
 protected:
     Result<Issued> issue(Role role, const std::string& name, std::vector<std::string> addresses = {}) {
         auto opened = KeyFolder::open(path_);
@@ -80,7 +80,7 @@ Result<Identity> identity_in(const std::string& key_text, const std::string& cer
     return all->front();
 }
 
-TEST_F(Keys, ANodeCertificateIsValidAsServerAndClientAndForItsAddresses) {
+TEST_F(CertCommand, ANodeCertificateIsValidAsServerAndClientAndForItsAddresses) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     auto issued = issue(Role::node, "n1", {"10.0.0.1", "db.example", "::1"});
     ASSERT_TRUE(issued) << issued.failure().sentence;
@@ -101,7 +101,7 @@ TEST_F(Keys, ANodeCertificateIsValidAsServerAndClientAndForItsAddresses) {
     EXPECT_LE(read->ends_in_days(), 30);
 }
 
-TEST_F(Keys, AClientCertificateIsNotValidForAServer) {
+TEST_F(CertCommand, AClientCertificateIsNotValidForAServer) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     auto issued = issue(Role::client, "web");
     ASSERT_TRUE(issued) << issued.failure().sentence;
@@ -110,7 +110,7 @@ TEST_F(Keys, AClientCertificateIsNotValidForAServer) {
               X509_V_ERR_INVALID_PURPOSE);
 }
 
-TEST_F(Keys, ACertificateIsNotValidUnderAnotherClustersCa) {
+TEST_F(CertCommand, ACertificateIsNotValidUnderAnotherClustersCa) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(KeyFolder::create(folder_ / "other", "shop"));
     auto issued = issue(Role::client, "web");
@@ -119,7 +119,7 @@ TEST_F(Keys, ACertificateIsNotValidUnderAnotherClustersCa) {
               X509_V_OK);
 }
 
-TEST_F(Keys, OnlyCertificateFilesAreReadableByOtherUsers) {
+TEST_F(CertCommand, OnlyCertificateFilesAreReadableByOtherUsers) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(issue(Role::client, "web"));
     ASSERT_TRUE(issue(Role::node, "n1"));
@@ -132,7 +132,7 @@ TEST_F(Keys, OnlyCertificateFilesAreReadableByOtherUsers) {
         EXPECT_EQ(mode_of(path_ + open), 0644u) << open;
 }
 
-TEST_F(Keys, ExistingFilesAreNotOverwritten) {
+TEST_F(CertCommand, ExistingFilesAreNotOverwritten) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     EXPECT_FALSE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(issue(Role::node, "n1"));
@@ -143,7 +143,7 @@ TEST_F(Keys, ExistingFilesAreNotOverwritten) {
     EXPECT_EQ(text_in(path_ + "/node-n1.pem"), before);
 }
 
-TEST_F(Keys, ARenewalReplacesTheFileAndKeepsItsAddressesAndValidity) {
+TEST_F(CertCommand, ARenewalReplacesTheFileAndKeepsItsAddressesAndValidity) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(issue(Role::node, "n1", {"10.0.0.1", "db.example"}));
     ASSERT_TRUE(issue(Role::client, "web"));
@@ -168,7 +168,7 @@ TEST_F(Keys, ARenewalReplacesTheFileAndKeepsItsAddressesAndValidity) {
     EXPECT_NE(never.failure().sentence.find("`ashlar cert node n2 --address"), std::string::npos);
 }
 
-TEST_F(Keys, RenewalReadsAnOlderReleasesListOfIssuedCertificatesAndSkipsATruncatedLine) {
+TEST_F(CertCommand, RenewalReadsAnOlderReleasesListOfIssuedCertificatesAndSkipsATruncatedLine) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     std::ofstream(path_ + "/issued.jsonl")
         << R"({"serial":"4A","role":"node","name":"n1","until":"2027-01-01","addresses":["10.0.0.1"]})"
@@ -183,7 +183,7 @@ TEST_F(Keys, RenewalReadsAnOlderReleasesListOfIssuedCertificatesAndSkipsATruncat
     EXPECT_EQ(lines->back().days, 365);
 }
 
-TEST_F(Keys, RotatesTheCaInThreeSteps) {
+TEST_F(CertCommand, RotatesTheCaInThreeSteps) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     ASSERT_TRUE(issue(Role::node, "n1"));
     auto folder = KeyFolder::open(path_);
@@ -218,7 +218,7 @@ TEST_F(Keys, RotatesTheCaInThreeSteps) {
     EXPECT_EQ(verdict(path_ + "/authority.crt", path_ + "/node-n1.pem", X509_PURPOSE_SSL_SERVER), X509_V_OK);
 }
 
-TEST_F(Keys, WarnsOfAnExpiringCaUntilItsRotationBegins) {
+TEST_F(CertCommand, WarnsOfAnExpiringCaUntilItsRotationBegins) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     EXPECT_EQ(end_note(*KeyFolder::open(path_)), "");
     const auto old = Identity::issue({Role::authority, "shop", authority_name("shop", 1), {}, 100}, nullptr);
@@ -229,7 +229,7 @@ TEST_F(Keys, WarnsOfAnExpiringCaUntilItsRotationBegins) {
     EXPECT_EQ(end_note(*begin_next_step(*folder)), "");
 }
 
-TEST_F(Keys, CertificatesAcceptLongClusterAndNodeNames) {
+TEST_F(CertCommand, CertificatesAcceptLongClusterAndNodeNames) {
     const std::string longest(255, 'c');
     ASSERT_TRUE(KeyFolder::create(path_, longest));
     const std::string name = std::string(100, 'n') + ".example";
@@ -240,7 +240,7 @@ TEST_F(Keys, CertificatesAcceptLongClusterAndNodeNames) {
     EXPECT_EQ(verdict(path_ + "/authority.crt", issued->path, X509_PURPOSE_SSL_SERVER), X509_V_OK);
 }
 
-TEST_F(Keys, AnInvalidNameIsRejected) {
+TEST_F(CertCommand, AnInvalidNameIsRejected) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     EXPECT_FALSE(issue(Role::node, std::string(256, 'n')));
     EXPECT_FALSE(issue(Role::node, "a/b"));
@@ -250,13 +250,13 @@ TEST_F(Keys, AnInvalidNameIsRejected) {
     EXPECT_TRUE(issue(Role::client, "Zo\xc3\xab"));
 }
 
-TEST_F(Keys, AMissingCaSuggestsTheCommandThatCreatesOne) {
+TEST_F(CertCommand, AMissingCaSuggestsTheCommandThatCreatesOne) {
     auto issued = issue(Role::node, "n1");
     ASSERT_FALSE(issued);
     EXPECT_NE(issued.failure().sentence.find("ashlar cert init"), std::string::npos);
 }
 
-TEST(FolderFiles, AFullDiskDoesNotLeaveANewKeyBesideAnOldCertificate) {
+TEST(CertificateFiles, AFullDiskDoesNotLeaveANewKeyBesideAnOldCertificate) {
     TestFolder folder;
     ASSERT_TRUE(write_all(folder / ".", {{"node.key", "old key"}}));
     std::filesystem::create_symlink("/dev/full", folder / "node.crt");

@@ -55,7 +55,7 @@ TEST(Merging, ALargeSetIsImportedInSeveralOperationsWithinTheSizeLimits) {
     for (const std::string& one : *small) EXPECT_LE(one.size(), 64u);
 }
 
-TEST(Merging, AnExportedLineHasValuesKindsExpiryAndSiblings) {
+TEST(Merging, AnExportedJsonLineContainsTheValueItsCrdtTypeExpiryAndSiblings) {
     thrift::ScanEntry entry;
     entry.key = "k";
     entry.values.resize(1);

@@ -49,7 +49,7 @@ void World::tick(Process& process) {
     if (chance(5)) {
         const std::string key = kit::text("k", below(model_keys));
         const bool removes = chance(5);
-        // Write a key that the source has lost only one time in ten, because a new write would hide the loss.
+        // A new write would hide the loss of a key, so skip nine in ten writes to keys that the source has lost.
         if (!last_copies_.contains(key) || chance(10)) {
             const Cell cell{removes ? std::nullopt : std::optional(std::to_string(++versions_)), now_us_,
                             !removes && chance(3) ? now_us_ + hour_us : 0};
@@ -65,7 +65,7 @@ void World::tick(Process& process) {
 
 void World::run_upstream() {
     if (chance(1000)) {
-        // The operator promotes the source, which abandons the upstream writes that have not arrived.
+        // The operator promotes the source. Upstream writes that have not reached it yet are lost.
         ++events["promoted source"];
         is_chained_ = source_.state.is_target = false;
         source_.state.is_promoted = true;
@@ -113,14 +113,15 @@ void World::start_fault(Process& process) {
             });
             break;
         case 5:
-            // During --accept-loss, the mirror notices a new loss only if it is a recovery from a lost majority.
+            // While --accept-loss runs, the mirror can notice a further loss only if the source reports a recovery from
+            // a lost majority, so inject only that kind of loss.
             lose_source_data(!accepting_.empty() || chance(2));
             break;
         case 6:
             if (target_.state.is_target && !has_sound_target_) lose_target_data(running_ == 1 && chance(3));
             break;
         case 7:
-            // Only one clock is wrong at a time, because the mirror cannot detect two that are equally wrong.
+            // Set only one cluster's clock wrong at a time, because the mirror cannot detect two equally wrong clocks.
             if (source_.skew_us != 0 || target_.skew_us != 0 || !target_.state.is_target || has_sound_target_) break;
             ++events["wrong clock"];
             either.skew_us = 2 * hour_us;
@@ -129,8 +130,8 @@ void World::start_fault(Process& process) {
             break;
         case 8:
         case 9:
-            // Pause this mirror process while a standby takes over. Only the lease keeps the paused process from
-            // writing later, so skip this if the lease's record is lost or the target's clock may go back.
+            // Pause this mirror process while a standby takes over. Only the expiry of its lease keeps the paused
+            // process from writing later, so skip this fault if the lease was lost or the target's clock may go back.
             if (running_ > 1 || process.accepts || !record_ || target_.skew_us != 0 ||
                 now_us_ < target_.skewed_until_us + 10 * second_us)
                 break;
@@ -162,7 +163,8 @@ void World::lose_source_data(bool recovers) {
     for (auto& [key, cells] : history_) {
         if (cells.empty() || !chance(8)) continue;
         const Cell latest = cells.back(), earlier = cells[static_cast<std::size_t>(below(std::ssize(cells)))];
-        // Unless the source reports a recovery, go back only to old values. A recent one would look like a new write.
+        // Unless the source reports a recovery, roll a key back only to an old value. The mirror could not distinguish
+        // a rollback to a recent value from a new write.
         const bool goes_back =
             recovers || (earlier.value && earlier.written_us < std::min(mirrored_until_us, now_us_ - 60 * second_us));
         if (goes_back && earlier.value == latest.value) continue;
@@ -254,7 +256,8 @@ void World::decide_about_stop() {
     accepting_ = record->stop.id;
     (void)run_process(Task::accept_loss, record->stop.id);
     accepting_.clear();
-    // Lose more data and repeat the old --accept-loss command, as a service manager would. It must not cover this loss.
+    // Lose more data and repeat the same --accept-loss command, as a service manager would after a restart. The command
+    // must not accept the new loss as well.
     const auto after = stored_record();
     if (!has_faults_ || !after || after->stop.id == record->stop.id) return;
     lose_source_data(true);

@@ -1,7 +1,8 @@
 // A simulation of a source and a target cluster, in which the real logic of `ashlar mirror` runs under random faults.
 //
-// During each call that the mirror makes, time passes, an application writes and faults may begin. The model checks the
-// reported recovery point, that data which survives only at the target is kept, and that no promoted table is written.
+// During each call that the mirror makes, time passes, an application writes and faults may begin. The model checks
+// that the reported recovery point is correct, that the mirror keeps data which survives only at the target, and that
+// it never writes to a promoted table.
 #pragma once
 
 #include <algorithm>
@@ -91,7 +92,7 @@ private:
     std::map<std::string, Cell> target_copy_;  ///< The target's data when the mirror last saved its progress.
 
     std::vector<std::pair<std::string, std::int64_t>> log_;  ///< The source's change log of keys and times.
-    std::int64_t log_generation_ = 0;  ///< Raising it invalidates all feed positions, which forces a snapshot.
+    std::int64_t log_generation_ = 0;  ///< Incrementing this invalidates all feed positions, which forces a snapshot.
     std::int64_t cut_off_until_us_ = 0;
 
     // In a chain, the application writes to a third cluster, and another mirror brings its writes to the source.
@@ -104,7 +105,8 @@ private:
     std::map<std::string, std::vector<Cell>> history_;  ///< Each key's writes since the source last lost the key.
     std::set<std::string> last_copies_;
     std::int64_t target_damaged_us_ = 0;
-    std::string accepting_;  ///< The ID of the mirror's stop that an operator is overriding with --accept-loss.
+    /// The ID of the loss that stopped the mirror, while an operator is accepting that loss with --accept-loss.
+    std::string accepting_;
     std::string violation_;
 };
 

@@ -91,7 +91,8 @@ public:
         std::string after;  // The last key of the snapshot so far, or "~" if no snapshot is in progress.
         std::istringstream(position.value_or("")) >> generation >> read >> after;
         if (position && world.now_us_ < world.cut_off_until_us_) {
-            // A waiting call does not notice the network partition, and wrongly reports "caught up". A poll notices it.
+            // A call that waits for changes does not notice the network partition, and wrongly reports "caught up". A
+            // call that does not wait notices it.
             page.caught_up = after == "~" && (wait_ms > 0 || world.bug_ == Bug::is_always_caught_up);
             page.unreachable = page.caught_up ? 0 : 2;
             page.lag_us = page.caught_up ? 0 : 1;
@@ -139,7 +140,7 @@ public:
         record.key = key;
         record.values.emplace_back().value = value;
         record.context = std::to_string(++world.versions_);
-        // The stop that --accept-loss named is now cleared, so the mirror may overwrite the keys that the source lost.
+        // The mirror has recorded that the loss is accepted, so it may now overwrite the keys that the source lost.
         if (accepts && world.stored_record()->stop.id != world.accepting_) {
             accepts = false;
             world.last_copies_.clear();

@@ -14,7 +14,7 @@ namespace {
 
 using model::Bug, model::World;
 
-TEST(MirrorModel, NeverOverwritesDataThatTheSourceLostAndReportsATrueRecoveryPoint) {
+TEST(MirrorModel, NeverOverwritesTheOnlyCopyOfLostDataAndReportsACorrectRecoveryPoint) {
     const char* given = std::getenv("ASHLAR_MIRROR_SEEDS");
     const std::uint64_t seeds = given != nullptr ? std::strtoull(given, nullptr, 10) : 150;
     std::map<std::string, int> events;
@@ -102,7 +102,7 @@ Entry crdt_with(const char* kind, const std::string& value, std::int64_t written
     return out;
 }
 
-TEST(MirrorDifference, ACrdtCountsAsRolledBackOnlyIfItsWriteTimeIsThatOfItsLastOperation) {
+TEST(MirrorDifference, AnOlderCrdtIsReportedAsRolledBackOnlyIfItsTimestampDatesItsLastOperation) {
     const Baseline until_100_s{200'000'000, 0, 100'000'000};
     for (const char* kind : {"counter", "set", "map"}) {
         const Entry copy = crdt_with(kind, "7", 50);
@@ -156,7 +156,7 @@ TEST(MirrorDifference, ALostTtlExtensionCountsAsARollbackOfTheValue) {
     EXPECT_FALSE(has_gone_back(witnesses.at(0), expired, client::TableKind::latest_wins, 900'000'000));
 }
 
-TEST(MirrorFindings, AnAcceptedLossAllowsLaterWritesButNotFurtherLosses) {
+TEST(MirrorAudit, AcceptingADataLossPermitsLaterWritesButNotAFurtherLoss) {
     const auto with = [](Difference difference, int count) {
         Findings out;
         out.keys = 500;

@@ -20,7 +20,7 @@ double pass(Wave& wave, double& now, Part until, Wave::Size size) {
     return highest;
 }
 
-TEST(PlaygroundWave, TheLoadStaysHighUntilTheClusterHasGrownAndLowUntilItHasShrunk) {
+TEST(PlaygroundLoadCycle, TheLoadStaysHighUntilTheClusterHasGrownAndLowUntilItHasShrunk) {
     Wave wave(100, 600, 30, true, false);
     double now = 0;
     pass(wave, now, Part::high, between);
@@ -35,13 +35,13 @@ TEST(PlaygroundWave, TheLoadStaysHighUntilTheClusterHasGrownAndLowUntilItHasShru
     EXPECT_EQ(wave.part(), Part::over);
 }
 
-TEST(PlaygroundWave, TheLoadCycleEndsEvenIfTheClusterDoesNotScale) {
+TEST(PlaygroundLoadCycle, TheLoadCycleEndsEvenIfTheClusterDoesNotScale) {
     Wave wave(100, 600, 30, true, false);
     double now = 50;
     EXPECT_EQ(pass(wave, now, Part::over, between), 600);
 }
 
-TEST(PlaygroundWave, WithoutAutoscalingTheLoadRisesAndFallsRepeatedly) {
+TEST(PlaygroundLoadCycle, WithoutAutoscalingTheLoadRisesAndFallsRepeatedly) {
     Wave wave(100, 600, 30, false, true);
     double now = 0;
     for (int i = 0; i < 3; ++i) {
@@ -52,7 +52,7 @@ TEST(PlaygroundWave, WithoutAutoscalingTheLoadRisesAndFallsRepeatedly) {
     }
 }
 
-TEST(PlaygroundWave, WithAutoscalingEachRepeatedLoadCycleWaitsForTheClusterToScale) {
+TEST(PlaygroundLoadCycle, WithAutoscalingEachRepeatedLoadCycleWaitsForTheClusterToScale) {
     Wave wave(100, 600, 30, true, true);
     double now = 0;
     for (int i = 0; i < 3; ++i) {

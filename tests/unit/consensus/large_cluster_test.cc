@@ -1,4 +1,4 @@
-// The optimisations that keep metadata changes cheap in a large cluster, tested on a few nodes with lowered thresholds.
+// Tests the optimisations that keep metadata changes cheap in a large cluster, on a few nodes with lowered thresholds.
 #include <gtest/gtest.h>
 
 #include "consensus_cluster.h"
@@ -33,7 +33,7 @@ bool carries_state(const wire::Message& message) {
            (promise != nullptr && !promise->value.empty());
 }
 
-TEST(LargeCluster, NewMetadataIsSentToEachNodeOnceUnlessItsProtocolIsOlder) {
+TEST(LargeClusterConsensus, NewMetadataIsSentOnceToEachNodeButTwiceToNodesOfOlderReleases) {
     const NodeId older{12};
     Crowd all(5, [&](TestNode& node) { node.protocol = node.id == older ? 12 : node.protocol; });
     all.seated[4]->ledger_takes = milliseconds(50);
@@ -46,7 +46,7 @@ TEST(LargeCluster, NewMetadataIsSentToEachNodeOnceUnlessItsProtocolIsOlder) {
     for (std::size_t i = 1; i < 5; ++i) EXPECT_EQ(states[all.seated[i]->id], all.seated[i]->id == older ? 2 : 1) << i;
 }
 
-TEST(LargeCluster, AVoterThatHoldsALosingProposalStillLearnsTheDecidedOne) {
+TEST(LargeClusterConsensus, AVoterThatAcceptedALosingProposalStillLearnsTheChosenValue) {
     Crowd all(5);
     TestNode& voter = *all.seated[4];
     // Drop messages so that only `voter` receives the first proposal, and only `voter` misses the second.
@@ -62,7 +62,7 @@ TEST(LargeCluster, AVoterThatHoldsALosingProposalStillLearnsTheDecidedOne) {
     EXPECT_EQ(voter.agreed().tables.at(0).name, "second");
 }
 
-TEST(LargeCluster, MetadataIsSentNoFasterThanTheSendBudgetAllows) {
+TEST(LargeClusterConsensus, MetadataIsSentNoFasterThanTheSendBudgetAllows) {
     Crowd all(9, [](TestNode& node) { node.rules.bytes_per_window = 1; });
     std::map<Instant, int> states;
     all.tap = [&](NodeId from, NodeId, const wire::Message& message, std::size_t) {
@@ -74,7 +74,7 @@ TEST(LargeCluster, MetadataIsSentNoFasterThanTheSendBudgetAllows) {
     for (const auto& [at, count] : states) EXPECT_EQ(count, 1);
 }
 
-TEST(LargeCluster, OneNodeCompletesTheVoteOfADeadProposerAndIsNotSentTheValueAgain) {
+TEST(LargeClusterConsensus, OnlyOneNodeTakesOverTheProposalOfADeadProposerAndNoPeerResendsItsValue) {
     for (const std::size_t dead : {0u, 7u}) {
         Crowd all(12);
         all.tap = [](NodeId, NodeId, const wire::Message& message, std::size_t) {
@@ -93,7 +93,7 @@ TEST(LargeCluster, OneNodeCompletesTheVoteOfADeadProposerAndIsNotSentTheValueAga
     }
 }
 
-TEST(LargeCluster, MembersProposeAfterStaggeredDelaysAndWaitForAProposalInProgress) {
+TEST(LargeClusterConsensus, MembersProposeAfterStaggeredDelaysAndWaitForAProposalInProgress) {
     Crowd all(8);
     const Instant since = all.now.steady;
     const auto ready_after = [&](Duration time) {
@@ -114,7 +114,7 @@ TEST(LargeCluster, MembersProposeAfterStaggeredDelaysAndWaitForAProposalInProgre
     EXPECT_TRUE(all.seated[0]->consensus->has_turn(all.now.steady, since)) << "but not for ever";
 }
 
-TEST(LargeCluster, TheCompactFormatIsUsedOnlyInALargeClusterWhoseMembersCanAllReadIt) {
+TEST(LargeClusterConsensus, TheCompactFormatIsUsedOnlyInALargeClusterWhoseMembersCanAllReadIt) {
     Crowd small(3);
     ASSERT_TRUE(small.create(0, "t"));
     EXPECT_EQ(ledger::format_of(small.newest()), 1u);
@@ -125,7 +125,7 @@ TEST(LargeCluster, TheCompactFormatIsUsedOnlyInALargeClusterWhoseMembersCanAllRe
     });
     ASSERT_TRUE(all.create(0, "t"));
     EXPECT_EQ(ledger::format_of(all.newest()), 1u);
-    // Continue the heartbeat counter after the restart. Peers would ignore a lower one, as the incarnation is the same.
+    // Keep the heartbeat counter across the restart. The incarnation is unchanged, so peers would ignore a lower value.
     const std::uint64_t heartbeat = all.seated[2]->gazette.self().heartbeat;
     all.seated[2]->crash();
     all.seated[2]->protocol = wire::protocol_max;

@@ -1,5 +1,5 @@
-// Recovery from a lost majority: a minority continues after an operator has force-removed the other voters.
-// tests/sim/lost_majority_test.cc tests the same with whole nodes and their data.
+// Tests recovery from a lost majority, in which a minority continues after an operator has force-removed the other
+// voters. tests/sim/lost_majority_test.cc tests the same with complete nodes and their data.
 #include <gtest/gtest.h>
 
 #include "consensus_cluster.h"
@@ -7,7 +7,7 @@
 namespace ashlar::test {
 namespace {
 
-/// A cluster of five nodes, in which the tests let the first two survive.
+/// A cluster of five nodes, of which only the first two survive in these tests.
 class Five : public ConsensusCluster {
 public:
     explicit Five(std::uint64_t seed = 1, std::uint8_t second_speaks = wire::protocol_max) : ConsensusCluster(seed) {
@@ -46,7 +46,7 @@ public:
     std::optional<Result<void>> outcome;
 };
 
-TEST(Recovery, SkipsEpochsAndTableIdsAndRunsBeforeProposalsThatLackAMajority) {
+TEST(LostMajorityRecovery, OvertakesBlockedProposalsAndSkipsAheadInEpochsAndTableIds) {
     Five all;
     all.lose_three();
     for (const char* name : {"a", "b"})
@@ -63,7 +63,7 @@ TEST(Recovery, SkipsEpochsAndTableIdsAndRunsBeforeProposalsThatLackAMajority) {
     EXPECT_EQ(state.tables.at(0).id.value, 1 + consensus::recovery_leap);
 }
 
-TEST(Recovery, RunsBeforeAnEarlierProposalThatIsStillWritingItsBallotToDisk) {
+TEST(LostMajorityRecovery, OvertakesAnEarlierProposalThatIsStillWritingItsBallotToDisk) {
     Five all;
     all.lose_three();
     all.seated[0]->propose(add_table("a"), seconds(60), [](const Result<void>&) {});
@@ -71,7 +71,7 @@ TEST(Recovery, RunsBeforeAnEarlierProposalThatIsStillWritingItsBallotToDisk) {
     EXPECT_TRUE(all.wait());
 }
 
-TEST(Recovery, NeedsEverySurvivorToConsiderTheRemovedNodesDown) {
+TEST(LostMajorityRecovery, NeedsEverySurvivorToConsiderTheRemovedNodesDown) {
     Five all;
     all.seated[3]->crash();
     all.seated[4]->crash();
@@ -85,7 +85,7 @@ TEST(Recovery, NeedsEverySurvivorToConsiderTheRemovedNodesDown) {
     EXPECT_EQ(all.newest().epoch().value, 1u);
 }
 
-TEST(Recovery, FailsIfASurvivorRunsAReleaseThatIsTooOld) {
+TEST(LostMajorityRecovery, FailsIfASurvivorRunsAReleaseThatIsTooOld) {
     Five all(1, wire::protocol_of_decisions - 1);
     all.lose_three();
     all.recover(0);
@@ -94,7 +94,7 @@ TEST(Recovery, FailsIfASurvivorRunsAReleaseThatIsTooOld) {
     EXPECT_NE(refused.error().detail.find("upgrade these nodes first: n11"), std::string::npos);
 }
 
-TEST(Recovery, AnAcceptedRecoveryCompletesAfterACrashEvenIfTheRemovedNodesReturnFirst) {
+TEST(LostMajorityRecovery, AnAcceptedRecoveryCompletesAfterACrashEvenIfTheRemovedNodesReturnFirst) {
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
         Five all(seed);
         all.lose_three();
@@ -118,7 +118,7 @@ TEST(Recovery, AnAcceptedRecoveryCompletesAfterACrashEvenIfTheRemovedNodesReturn
     }
 }
 
-TEST(Recovery, TwoConcurrentAttemptsOnALossyNetworkAreRecordedAsOneRecovery) {
+TEST(LostMajorityRecovery, TwoConcurrentAttemptsOnALossyNetworkAreRecordedAsOneRecovery) {
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
         Five all(seed);
         all.lose_three();
@@ -134,7 +134,7 @@ TEST(Recovery, TwoConcurrentAttemptsOnALossyNetworkAreRecordedAsOneRecovery) {
     }
 }
 
-TEST(Recovery, CanBeRepeatedWhenAnotherSurvivorDies) {
+TEST(LostMajorityRecovery, CanBeRepeatedWhenAnotherSurvivorDies) {
     Five all;
     all.lose_three();
     all.recover(0);

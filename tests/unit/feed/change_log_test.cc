@@ -37,7 +37,7 @@ TEST(ChangeLog, ReturnsTheRecordsOfATokenRangeFromAnyCursor) {
     EXPECT_FALSE(log.fits(log.end() + 1));
 }
 
-TEST(ChangeLog, ARecordFromAClockThatWasAheadHasNoNegativeAge) {
+TEST(ChangeLog, ARecordWithAFutureTimestampHasAnAgeOfZero) {
     ChangeLog log(some_random, Epoch{1});
     feed::LogResponse response;
     log.append(1, WallTime{500}, "ahead");
@@ -95,7 +95,7 @@ protected:
     ChangeLog log_{some_random, Epoch{1}};
 };
 
-TEST_F(LogFilesTest, SavedLogsAreLoadedOnceAndDiscardedAfterALaterCrash) {
+TEST_F(LogFilesTest, SavedLogsAreLoadedAtTheNextStartButNotAgainAfterACrash) {
     const LogFiles::Logs logs = start();
     ASSERT_EQ(logs.size(), 1u);
     EXPECT_EQ(*files_.read(table, logs.at(table).segments.at(0)), *log_.segments().front().data);

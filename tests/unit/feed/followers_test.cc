@@ -1,4 +1,4 @@
-// The call `changes` on the nodes of a cluster: what it delivers, when it begins a snapshot, and what it costs.
+// Tests the change feed call `changes` in a cluster: what it delivers, when it begins a snapshot, and what it costs.
 #include "features/feed/position.h"
 #include "feed_cluster.h"
 #include "kit/text.h"
@@ -8,9 +8,9 @@ namespace {
 
 using Copy = std::map<Bytes, Bytes>;
 
-class Following : public testing::Test {
+class ChangeFeedTest : public testing::Test {
 protected:
-    explicit Following(const ClusterOptions& options = {}) : cluster_(options) {
+    explicit ChangeFeedTest(const ClusterOptions& options = {}) : cluster_(options) {
         EXPECT_TRUE(cluster_.alter({{"changes", "1h"}}).ok());
     }
     Answer page(std::uint32_t node = 1) { return cluster_.finish(node, cluster_.begin(node, position_, {})).value(); }
@@ -50,7 +50,7 @@ protected:
     std::size_t snapshots_ = 0, delivered_ = 0;
 };
 
-TEST_F(Following, BeginsWithASnapshotAndContinuesAtAnyNode) {
+TEST_F(ChangeFeedTest, AFollowerBeginsWithASnapshotAndCanContinueAtAnyNode) {
     cluster_.write("a", "1");
     cluster_.write("b", "1");
     catch_up(1);
@@ -64,7 +64,7 @@ TEST_F(Following, BeginsWithASnapshotAndContinuesAtAnyNode) {
     EXPECT_EQ(delivered_, 4u) << "the records of three replicas deliver a key once";
 }
 
-TEST_F(Following, AWaitingFollowerCausesNoMessagesUntilAWriteWakesIt) {
+TEST_F(ChangeFeedTest, AWaitingFollowerCausesNoMessagesUntilAWriteWakesIt) {
     catch_up();
     const port::Ticket ticket = cluster_.begin(1, position_, seconds(20));
     EXPECT_FALSE(cluster_.finish(1, ticket, seconds(1)));
@@ -76,13 +76,13 @@ TEST_F(Following, AWaitingFollowerCausesNoMessagesUntilAWriteWakesIt) {
     EXPECT_EQ(copy_, (Copy{{"a", "1"}}));
 }
 
-TEST_F(Following, NoMessagesAreSentWhileNobodyFollows) {
+TEST_F(ChangeFeedTest, NoMessagesAreSentWhileNobodyFollows) {
     for (int i = 0; i < 20; ++i) cluster_.write(kit::text(i), "1");
     cluster_.run(seconds(40));
     EXPECT_EQ(cluster_.feed_messages(), 0u);
 }
 
-TEST_F(Following, CleanRestartsAndOneCrashNeedNoSnapshot) {
+TEST_F(ChangeFeedTest, CleanRestartsAndASingleCrashDoNotForceANewSnapshot) {
     catch_up();
     for (const std::uint32_t node : {1u, 2u, 3u}) {
         cluster_.write(kit::text(node), "1");
@@ -94,7 +94,7 @@ TEST_F(Following, CleanRestartsAndOneCrashNeedNoSnapshot) {
     EXPECT_EQ(snapshots_, 1u);
 }
 
-TEST_F(Following, CrashesOfTwoReplicasCauseASnapshotThatOmitsRemovedKeys) {
+TEST_F(ChangeFeedTest, AfterTwoReplicasCrashAFollowerGetsANewSnapshotWithoutTheRemovedKeys) {
     cluster_.write("gone", "1");
     catch_up();
     cluster_.remove("gone");
@@ -106,7 +106,7 @@ TEST_F(Following, CrashesOfTwoReplicasCauseASnapshotThatOmitsRemovedKeys) {
     EXPECT_EQ(snapshots_, 2u);
 }
 
-TEST_F(Following, ASecondCrashCausesNoSnapshotOnceAntiEntropyHasRepairedTheFirst) {
+TEST_F(ChangeFeedTest, ACrashOfASecondReplicaForcesNoSnapshotIfAntiEntropyRanSinceTheFirstCrash) {
     catch_up();
     for (const std::uint32_t node : {2u, 3u}) {
         crash(node);
@@ -115,7 +115,7 @@ TEST_F(Following, ASecondCrashCausesNoSnapshotOnceAntiEntropyHasRepairedTheFirst
     EXPECT_EQ(snapshots_, 1u);
 }
 
-TEST_F(Following, RecordsOlderThanTheRetentionAreDroppedAndALateFollowerGetsASnapshot) {
+TEST_F(ChangeFeedTest, RecordsOlderThanTheRetentionAreDroppedAndALateFollowerGetsASnapshot) {
     ASSERT_TRUE(cluster_.alter({{"changes", "10s"}}).ok());
     catch_up();
     cluster_.write("a", "1");
@@ -126,7 +126,7 @@ TEST_F(Following, RecordsOlderThanTheRetentionAreDroppedAndALateFollowerGetsASna
     EXPECT_EQ(snapshots_, 2u);
 }
 
-TEST_F(Following, AFollowerDoesNotUseUpTheRateLimitOfWriters) {
+TEST_F(ChangeFeedTest, AFollowerDoesNotUseUpTheRateLimitOfWriters) {
     for (int i = 0; i < 50; ++i) cluster_.write(kit::text(i), "1");
     ASSERT_TRUE(cluster_.alter({{"requests-a-second", "5"}}).ok());
     apply(page());
@@ -136,7 +136,7 @@ TEST_F(Following, AFollowerDoesNotUseUpTheRateLimitOfWriters) {
     cluster_.write("a", "1");
 }
 
-TEST_F(Following, SwitchingTheFeedOffEndsAWaitAndFailsTheNextCall) {
+TEST_F(ChangeFeedTest, SwitchingTheFeedOffEndsAWaitAndFailsTheNextCall) {
     catch_up();
     const port::Ticket ticket = cluster_.begin(2, position_, seconds(20));
     ASSERT_TRUE(cluster_.alter({{"changes", "0"}}).ok());
@@ -145,7 +145,7 @@ TEST_F(Following, SwitchingTheFeedOffEndsAWaitAndFailsTheNextCall) {
     EXPECT_LT(ledger::protocol_of(cluster_.at(1).ledger->state().agreed), feed::protocol_of_feeds);
 }
 
-TEST_F(Following, ANodeThatIsCutOffDoesNotClaimToHaveCaughtUp) {
+TEST_F(ChangeFeedTest, ANodeThatIsCutOffDoesNotClaimToHaveCaughtUp) {
     catch_up();
     cluster_.isolate(1);
     cluster_.write("a", "1", 2);
@@ -156,7 +156,7 @@ TEST_F(Following, ANodeThatIsCutOffDoesNotClaimToHaveCaughtUp) {
     EXPECT_EQ(copy_, (Copy{{"a", "1"}}));
 }
 
-TEST_F(Following, AFollowerThatCaughtUpAfterOneCrashCanContinueWhileAnotherNodeIsDown) {
+TEST_F(ChangeFeedTest, AFollowerThatCaughtUpAfterOneCrashCanContinueWhileAnotherNodeIsDown) {
     catch_up();
     cluster_.hold_back_comparisons();
     const Bytes before = position_;
@@ -168,14 +168,14 @@ TEST_F(Following, AFollowerThatCaughtUpAfterOneCrashCanContinueWhileAnotherNodeI
     EXPECT_EQ(page().failure.value().error.code, Code::unavailable) << "nodes 2 and 3 may have acknowledged a write";
 }
 
-TEST_F(Following, FailsWhileAnyNodeIsDownIfTheTableIsWrittenAtLevelOne) {
+TEST_F(ChangeFeedTest, FailsWhileAnyNodeIsDownIfTheTableIsWrittenAtLevelOne) {
     ASSERT_TRUE(cluster_.alter({{"write", "one"}}).ok());
     catch_up();
     cluster_.lose({3});
     EXPECT_EQ(page().failure.value().error.code, Code::unavailable);
 }
 
-TEST_F(Following, AValueWithATtlIsDeliveredEvenIfTheServingNodesClockIsFast) {
+TEST_F(ChangeFeedTest, AValueWithATtlIsDeliveredEvenIfTheServingNodesClockIsFast) {
     port::Request request = TestNode::put_request("before", "1");
     request.item.ttl = seconds(3'600);
     request.item.has_ttl = true;
@@ -188,7 +188,7 @@ TEST_F(Following, AValueWithATtlIsDeliveredEvenIfTheServingNodesClockIsFast) {
     EXPECT_EQ(copy_, (Copy{{"before", "1"}, {"during", "1"}}));
 }
 
-TEST_F(Following, APositionFromAFutureEpochIsAConflictOnlyOnceEveryNodeReportsAnEarlierEpoch) {
+TEST_F(ChangeFeedTest, APositionFromAFutureEpochIsRejectedPermanentlyOnlyAfterAllNodesWereAsked) {
     catch_up();
     feed::Position position = *feed::decode_position(position_);
     ++position.epoch.value;
@@ -208,7 +208,7 @@ TEST_F(Following, APositionFromAFutureEpochIsAConflictOnlyOnceEveryNodeReportsAn
     EXPECT_EQ(page().failure.value().error.code, Code::unavailable) << "the evidence is older than this position";
 }
 
-TEST_F(Following, ANodeWithOutdatedMetadataDoesNotRejectANewerPositionPermanently) {
+TEST_F(ChangeFeedTest, ANodeWithOutdatedMetadataDoesNotRejectANewerPositionPermanently) {
     cluster_.hold_back("push_state");
     cluster_.hold_back("decided");
     ASSERT_TRUE(cluster_.alter({{"slow-ms", "20"}}).ok());
@@ -221,12 +221,12 @@ TEST_F(Following, ANodeWithOutdatedMetadataDoesNotRejectANewerPositionPermanentl
     }
 }
 
-class FollowingFiveNodes : public Following {
+class ChangeFeedOnFiveNodes : public ChangeFeedTest {
 protected:
-    FollowingFiveNodes() : Following({.nodes = 5, .by_claims = true}) {}
+    ChangeFeedOnFiveNodes() : ChangeFeedTest({.nodes = 5, .by_claims = true}) {}
 };
 
-TEST_F(FollowingFiveNodes, KeysWithAQuorumAreDeliveredWhileTwoNodesAreDownAndTheRestOnceOneReturns) {
+TEST_F(ChangeFeedOnFiveNodes, DeliversKeysThatStillHaveAQuorumAndDeliversTheRestWhenANodeReturns) {
     constexpr std::size_t keys = 60;
     catch_up();
     for (std::size_t i = 0; i < keys; ++i) cluster_.write(kit::text(i), "1");
@@ -254,12 +254,12 @@ TEST_F(FollowingFiveNodes, KeysWithAQuorumAreDeliveredWhileTwoNodesAreDownAndThe
     EXPECT_EQ(snapshots_, 1u);
 }
 
-class FollowingTwoDataCentres : public Following {
+class ChangeFeedInTwoDataCentres : public ChangeFeedTest {
 protected:
-    FollowingTwoDataCentres() : Following({.datacentres = 2}) {}
+    ChangeFeedInTwoDataCentres() : ChangeFeedTest({.datacentres = 2}) {}
 };
 
-TEST_F(FollowingTwoDataCentres, FailsIfTheUnreachableNodesOfADataCentreCouldFormALocalWriteQuorum) {
+TEST_F(ChangeFeedInTwoDataCentres, FailsIfTheUnreachableNodesOfADataCentreCouldFormALocalWriteQuorum) {
     ASSERT_TRUE(cluster_.alter({{"read", "quorum"}, {"write", "local_quorum"}}).ok());
     catch_up();
     cluster_.lose({6});
@@ -268,7 +268,7 @@ TEST_F(FollowingTwoDataCentres, FailsIfTheUnreachableNodesOfADataCentreCouldForm
     EXPECT_EQ(page().failure.value().error.code, Code::unavailable);
 }
 
-class FollowingSmallLogs : public Following {
+class ChangeFeedWithSmallLogs : public ChangeFeedTest {
 protected:
     static constexpr std::int64_t feed_bytes = 32 * 1024;
     static ClusterOptions options() {
@@ -276,14 +276,14 @@ protected:
         out.limits.feed_bytes = feed_bytes;
         return out;
     }
-    FollowingSmallLogs() : Following(options()) { catch_up(); }
+    ChangeFeedWithSmallLogs() : ChangeFeedTest(options()) { catch_up(); }
     void write_keys(int count) {
         for (int i = 0; i < count; ++i) cluster_.write(kit::text(i, std::string(200, 'k')), "1");
         cluster_.run(seconds(2));
     }
 };
 
-TEST_F(FollowingSmallLogs, RecordsAreReadFromTheLogFilesAfterACleanRestart) {
+TEST_F(ChangeFeedWithSmallLogs, RecordsAreReadFromTheLogFilesAfterACleanRestart) {
     write_keys(100);
     for (const std::uint32_t node : {1u, 2u, 3u}) restart_cleanly(node);
     catch_up();
@@ -291,7 +291,7 @@ TEST_F(FollowingSmallLogs, RecordsAreReadFromTheLogFilesAfterACleanRestart) {
     EXPECT_EQ(snapshots_, 1u);
 }
 
-TEST_F(FollowingSmallLogs, AFollowerGetsASnapshotAfterTheLogsExceededTheirSizeLimit) {
+TEST_F(ChangeFeedWithSmallLogs, AFollowerGetsASnapshotAfterTheLogsExceededTheirSizeLimit) {
     write_keys(300);
     EXPECT_LE(cluster_.at(1).host->meter().value("change_log_bytes"), feed_bytes);
     catch_up();
@@ -299,7 +299,7 @@ TEST_F(FollowingSmallLogs, AFollowerGetsASnapshotAfterTheLogsExceededTheirSizeLi
     EXPECT_EQ(snapshots_, 2u);
 }
 
-TEST_F(FollowingSmallLogs, NoWriteFailsBecauseALogCannotBeWritten) {
+TEST_F(ChangeFeedWithSmallLogs, NoWriteFailsBecauseALogCannotBeWritten) {
     for (const std::uint32_t node : {1u, 2u, 3u})
         cluster_.at(node).disk.judge([](const sim::Call& call) {
             return call.path.starts_with("feed") ? std::optional(Code::no_space) : std::nullopt;

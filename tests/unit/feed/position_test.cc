@@ -22,12 +22,12 @@ Position some_position() {
     return position;
 }
 
-TEST(Position, IsDecodedAsItWasEncoded) {
+TEST(FeedPosition, IsDecodedAsItWasEncoded) {
     EXPECT_EQ(*decode_position(encode_position(some_position())), some_position());
     EXPECT_EQ(*decode_position(encode_position({})), Position{});
 }
 
-TEST(Position, UsesTheNewerFormatOnlyIfACursorHasAFieldThatNeedsIt) {
+TEST(FeedPosition, UsesTheNewerFormatOnlyIfACursorHasAFieldThatNeedsIt) {
     const auto format_of = [](const Position& position) { return kit::Reader(encode_position(position)).varint(); };
     Position held = some_position(), bridged = some_position();
     held.logs[0].held = 70;
@@ -41,7 +41,7 @@ TEST(Position, UsesTheNewerFormatOnlyIfACursorHasAFieldThatNeedsIt) {
     EXPECT_FALSE(decode_position(encode_position(held)));
 }
 
-TEST(Position, FailsToDecodeIfABitIsFlippedOrItIsTruncated) {
+TEST(FeedPosition, FailsToDecodeIfABitIsFlippedOrItIsTruncated) {
     const Bytes bytes = encode_position(some_position());
     for (std::size_t at = 0; at < bytes.size(); ++at) {
         Bytes flipped = bytes;
@@ -51,13 +51,13 @@ TEST(Position, FailsToDecodeIfABitIsFlippedOrItIsTruncated) {
     }
 }
 
-TEST(Position, FailsToDecodeIfItListsAMemberTwice) {
+TEST(FeedPosition, FailsToDecodeIfItListsAMemberTwice) {
     Position position = some_position();
     position.logs[1].node = position.logs[0].node;
     EXPECT_FALSE(decode_position(encode_position(position)));
 }
 
-TEST(Shares, CoverTheRingWithoutGapsAndKeepTheirBoundariesWhenSubdivided) {
+TEST(FeedShares, CoverTheRingWithoutGapsAndKeepTheirBoundariesWhenSubdivided) {
     for (const std::int32_t shares : {1, 3, 7, 1000}) {
         Token next = 0;
         for (std::int32_t share = 1; share <= shares; ++share) {
@@ -88,7 +88,7 @@ ledger::Agreed after(const ledger::Agreed& before, std::initializer_list<std::ui
     return next;
 }
 
-TEST(Position, RecordsALostLogForAMemberThatJoinedAndLeftBetweenTwoCalls) {
+TEST(FeedPosition, AMemberThatJoinedAndLeftBetweenTwoCallsCountsAsALostChangeLog) {
     const ledger::Agreed first = with_members(1, {1, 2});
     Position position;
     follow_members(position, first);
@@ -97,7 +97,7 @@ TEST(Position, RecordsALostLogForAMemberThatJoinedAndLeftBetweenTwoCalls) {
     EXPECT_FALSE(position.needs_snapshot);
 }
 
-TEST(Position, NeedsASnapshotIfMoreMembersHaveLeftThanTheClusterRemembers) {
+TEST(FeedPosition, NeedsASnapshotIfMoreMembersHaveLeftThanTheClusterRemembers) {
     ledger::Agreed state = with_members(1, {1});
     Position position;
     follow_members(position, state);

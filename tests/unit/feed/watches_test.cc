@@ -1,4 +1,4 @@
-// The call `wait_for_write` on the nodes of a cluster: what ends a wait, and what does not.
+// Tests which events end a `wait_for_write` call in a cluster, and which do not.
 #include "feed_cluster.h"
 
 namespace ashlar::test {
@@ -8,7 +8,7 @@ Bytes mark_at(FeedCluster& cluster, std::uint32_t node, View key = "key") {
     return cluster.finish(node, cluster.begin(node, {}, {}, key)).value().position;
 }
 
-TEST(Watching, OnlyAWriteOfTheKeyEndsAWaitEarly) {
+TEST(KeyWatches, OnlyAWriteOfTheKeyEndsAWaitEarly) {
     FeedCluster cluster(4);
     const port::Ticket ticket = cluster.begin(4, mark_at(cluster, 4), seconds(20), "key");
     cluster.write("other", "1");
@@ -20,7 +20,7 @@ TEST(Watching, OnlyAWriteOfTheKeyEndsAWaitEarly) {
     EXPECT_FALSE(again.followed.has_changed) << "three replicas wake a watcher once";
 }
 
-TEST(Watching, AWriteBetweenTheReadAndTheWaitIsNotMissed) {
+TEST(KeyWatches, AWriteBetweenTheReadAndTheWaitIsNotMissed) {
     FeedCluster cluster(4);
     const Bytes mark = mark_at(cluster, 4);
     cluster.write("key", "1");
@@ -28,12 +28,12 @@ TEST(Watching, AWriteBetweenTheReadAndTheWaitIsNotMissed) {
     EXPECT_TRUE(cluster.finish(4, cluster.begin(4, mark, seconds(20), "key")).value().followed.has_changed);
 }
 
-TEST(Watching, AWaitWithAnUnknownPositionReportsAChangeAtOnce) {
+TEST(KeyWatches, AWaitWithAnUnknownPositionReportsAChangeAtOnce) {
     FeedCluster cluster(3);
     EXPECT_TRUE(cluster.finish(2, cluster.begin(2, "12345678", seconds(20), "key")).value().followed.has_changed);
 }
 
-TEST(Watching, ALostConnectionAndAChangeOfTheMetadataEndAWait) {
+TEST(KeyWatches, AWaitEndsEarlyWhenTheMetadataChangesOrAReplicasConnectionIsLost) {
     FeedCluster cluster(4);
     const port::Ticket first = cluster.begin(4, mark_at(cluster, 4), seconds(20), "key");
     ASSERT_TRUE(cluster.alter({{"slow-ms", "20"}}).ok());
@@ -43,7 +43,7 @@ TEST(Watching, ALostConnectionAndAChangeOfTheMetadataEndAWait) {
     EXPECT_TRUE(cluster.finish(4, second, seconds(1)));
 }
 
-TEST(Watching, WatchersOfAKeyShareOneSubscriptionAndAreRejectedBeyondTheLimit) {
+TEST(KeyWatches, WatchersOfAKeyShareOneSubscriptionAndAreRejectedBeyondTheLimit) {
     ClusterOptions options{4};
     options.limits.waits = 50;
     FeedCluster cluster(options);
@@ -59,7 +59,7 @@ TEST(Watching, WatchersOfAKeyShareOneSubscriptionAndAreRejectedBeyondTheLimit) {
     for (const port::Ticket ticket : tickets) EXPECT_TRUE(cluster.at(4).take(ticket));
 }
 
-TEST(Watching, AFeedFollowerIsServedEvenIfWatchersHaveReachedTheirLimit) {
+TEST(KeyWatches, AFeedFollowerIsServedEvenIfWatchersHaveReachedTheirLimit) {
     ClusterOptions options;
     options.limits.waits = 1;
     FeedCluster cluster(options);

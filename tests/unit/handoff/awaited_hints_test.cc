@@ -8,9 +8,9 @@ namespace {
 
 /// A cluster in which nodes 1 to 3 are the replicas of all keys. Nodes 2 and 3 were down while "key" was written, and
 /// are back, but their hints have not arrived yet. Node 1 is suspect, so that reads go to nodes 2 and 3 first.
-class Returned : public testing::Test {
+class ReplicasAwaitingHints : public testing::Test {
 protected:
-    Returned() {
+    ReplicasAwaitingHints() {
         cluster_.lose({2, 3});
         EXPECT_TRUE(cluster_.put(4, "key", "value").ok());
         cluster_.run(seconds(6));  // Wait until the write has completed.
@@ -33,7 +33,7 @@ protected:
     TestCluster cluster_{5};
 };
 
-TEST_F(Returned, AReadFindsAWriteAlthoughTwoReplicasAreStillWaitingForItsHints) {
+TEST_F(ReplicasAwaitingHints, AReadFindsAWriteAlthoughTwoReplicasAreStillWaitingForItsHints) {
     EXPECT_EQ(asked_for_a_read(), 3u) << "the third owner, too";
     port::Request page;
     page.call = port::Call::scan;
@@ -45,7 +45,7 @@ TEST_F(Returned, AReadFindsAWriteAlthoughTwoReplicasAreStillWaitingForItsHints) 
     EXPECT_EQ(asked_for_a_read(), 2u);
 }
 
-TEST_F(Returned, ReadsUseReplicasThatAwaitHintsIfTheOtherReplicaDoesNotRespond) {
+TEST_F(ReplicasAwaitingHints, ReadsUseReplicasThatAwaitHintsIfTheOtherReplicaDoesNotRespond) {
     const Instant before = cluster_.at(4).now.steady;
     cluster_.silence(1, 4);  // Node 1 stops responding, but is not marked down.
     EXPECT_TRUE(cluster_.get(4, "key").ok());
@@ -57,7 +57,7 @@ TEST_F(Returned, ReadsUseReplicasThatAwaitHintsIfTheOtherReplicaDoesNotRespond) 
     EXPECT_TRUE(cluster_.call(4, page).ok());
 }
 
-TEST_F(Returned, AReplicaStopsWaitingForItsHintsAfterFiveMinutes) {
+TEST_F(ReplicasAwaitingHints, AReplicaStopsWaitingForItsHintsAfterFiveMinutes) {
     cluster_.run(seconds(301));
     const std::uint64_t before = cluster_.said("read_request");
     EXPECT_TRUE(cluster_.get(4, "key").ok());

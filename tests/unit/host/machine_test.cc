@@ -107,7 +107,7 @@ std::size_t lines_in(const std::string& text) {
     return static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
 }
 
-TEST(LogWriter, AStalledReaderLosesLinesButNeverBlocksTheWriter) {
+TEST(LogWriter, DropsAndCountsLinesInsteadOfBlockingWhenTheReaderStalls) {
     SmallPipe pipe;
     auto meter = std::make_shared<Metrics>();
     LogWriter lines(pipe.writer.get(), meter, lost_note);

@@ -45,7 +45,7 @@ TEST(SettingText, EverySettingParsesTheTextOfItsDefault) {
     }
 }
 
-TEST(SettingText, PlusAndMinusEditAListAndInvalidValuesAreExplained) {
+TEST(SettingText, PlusAndMinusPrefixesEditAListAndInvalidValuesGetAClearError) {
     TableSettings table;
     table.readers = {"ann", "bob"};
     EXPECT_EQ(after({{"readers", "+cid,-ann,-nobody,+bob"}}, table), "bob,cid");

@@ -10,8 +10,8 @@ namespace {
 
 constexpr EntryHead single_head{77, 1};
 
-/// Builds an entry with one version, written by actor number `writer`. `bases` has the context's counter for each of
-/// three actors, where 0 leaves the actor out.
+/// Builds an entry with one version. There are three writers, of which number `writer` has written the version. `bases`
+/// holds each writer's counter in the vector clock, where 0 leaves the writer out.
 Bytes single_entry(const std::array<std::uint64_t, 3>& bases, std::size_t writer, StoredVersion version) {
     const Actor actors[] = {{NodeId{5}, 1, 300}, {NodeId{5}, 2, 1}, {NodeId{1u << 20}, 1, 1}};
     CausalContext seen;
@@ -64,7 +64,7 @@ TEST(SingleVersion, AgreesWithTheFullParserWhicheverByteOfAnEntryIsChanged) {
     }
 }
 
-TEST(SingleVersion, SupersedesAnOlderEntryExactlyIfItIsANewWriteAndEqualsTheirMerge) {
+TEST(SingleVersion, TheFastPathReplacesAnEntryOnlyWhenAFullMergeWouldGiveTheSameResult) {
     std::vector<Bytes> all;
     for (std::uint64_t n = 0; n < 27; ++n) {
         const std::array bases{n % 3, n / 3 % 3, n / 9};

@@ -1,4 +1,4 @@
-// The compact encoding of the cluster metadata (format 1000), which large clusters use.
+// Tests the compact encoding of the cluster metadata (format 1000), which large clusters use.
 #include <gtest/gtest.h>
 
 #include "kit/hash.h"
@@ -57,7 +57,7 @@ TEST(CompactRing, RingsOfAnyShapeSurviveARoundTrip) {
     round_trip_size(uneven);
 }
 
-TEST(CompactRing, DamagedBytesAreRejectedUnlessTheyCanonicallyEncodeOtherMetadata) {
+TEST(CompactRing, DamagedBytesEitherFailToDecodeOrReencodeToTheSameBytes) {
     Agreed state = with_move(compact_state(3, 8), 2);
     state.recoveries = {{Epoch{3}, {NodeId{1}}, {NodeId{2}, NodeId{3}}}};
     round_trip_size(state);

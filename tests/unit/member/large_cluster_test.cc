@@ -1,4 +1,4 @@
-// Gossip in large clusters, where heartbeats travel in the digest, without the nodes' full entries.
+// Tests gossip in large clusters, where the digest carries the heartbeats and the nodes' full entries are sent rarely.
 #include "large_cluster.h"
 
 #include <gtest/gtest.h>
@@ -8,9 +8,9 @@
 namespace ashlar::test {
 namespace {
 
-class AHundredNodes : public ::testing::TestWithParam<const char*> {};
+class GossipAmongAHundredNodes : public ::testing::TestWithParam<const char*> {};
 
-TEST_P(AHundredNodes, SuspectNoLiveNodeAndMarkKilledNodesDown) {
+TEST_P(GossipAmongAHundredNodes, NoLiveNodeIsSuspectedAndKilledNodesAreMarkedDown) {
     const bool is_timed = std::string(GetParam()) == "heartbeat";
     LargeCluster cluster(100, GetParam(), 0, 1);
     ASSERT_TRUE(cluster.await_all_alive());
@@ -25,7 +25,7 @@ TEST_P(AHundredNodes, SuspectNoLiveNodeAndMarkKilledNodesDown) {
     EXPECT_TRUE(cluster.await_all_alive());
 }
 
-INSTANTIATE_TEST_SUITE_P(Each, AHundredNodes, ::testing::Values("heartbeat", "phi_accrual", "swim"),
+INSTANTIATE_TEST_SUITE_P(Each, GossipAmongAHundredNodes, ::testing::Values("heartbeat", "phi_accrual", "swim"),
                          [](const auto& one) { return std::string(one.param); });
 
 TEST(MixedProtocols, AHundredNodesSuspectNoLiveNodeAndMarkKilledNodesDown) {
@@ -38,17 +38,17 @@ TEST(MixedProtocols, AHundredNodesSuspectNoLiveNodeAndMarkKilledNodesDown) {
     EXPECT_EQ(cluster.live_marked_down(), 0);
 }
 
-/// Twenty nodes that use the gossip protocol for large clusters. Each node republishes its full entry every 20 rounds,
-/// and four nodes report each suspect.
-class Large : public ::testing::Test {
+/// Twenty nodes that use the gossip protocol for large clusters. Each node gossips its full entry every 20 rounds, and
+/// a suspected node is reported by four of its peers.
+class LargeClusterGossip : public ::testing::Test {
 protected:
     static constexpr std::uint64_t count = 20;
-    Large() {
+    LargeClusterGossip() {
         cluster.large_from = 2;
         cluster.move_in_up_to(count);
         cluster.run(seconds(10));
     }
-    /// Whether the condition becomes true for all running nodes but `about` within the limit.
+    /// Whether the condition becomes true within `limit` for every running node except `about`.
     bool all_see(std::uint64_t about, Duration limit, const std::function<bool(TestNode&)>& condition) {
         const auto all = [&] {
             for (std::uint64_t node = 1; node <= count; ++node)
@@ -66,7 +66,7 @@ protected:
     GossipCluster cluster{5};
 };
 
-TEST_F(Large, UrgentChangesSpreadAtOnceAndStatisticsWithThePeriodicRefresh) {
+TEST_F(LargeClusterGossip, UrgentChangesSpreadAtOnceWhileStatisticsWaitForThePeriodicRefresh) {
     for (std::uint64_t lease : {1000u, 2000u, 3000u}) {
         cluster.at(7).members.self().counters = lease;
         EXPECT_TRUE(all_see(7, seconds(5), [=](TestNode& node) { return entry_at(node, 7).counters == lease; }));
@@ -75,7 +75,7 @@ TEST_F(Large, UrgentChangesSpreadAtOnceAndStatisticsWithThePeriodicRefresh) {
     EXPECT_TRUE(all_see(7, seconds(26), [](TestNode& node) { return entry_at(node, 7).load_milli == 700; }));
 }
 
-TEST_F(Large, TheEstimatedAgeOfAGossipEntryIsCloseToOrAboveItsRealAge) {
+TEST_F(LargeClusterGossip, TheAgeOfAGossipEntryIsNeverUnderestimatedByMoreThanThreeSeconds) {
     Duration oldest{0};
     for (int second = 0; second < 30; ++second) {
         cluster.run(seconds(1));
@@ -88,7 +88,7 @@ TEST_F(Large, TheEstimatedAgeOfAGossipEntryIsCloseToOrAboveItsRealAge) {
     EXPECT_GT(oldest, seconds(15));
 }
 
-TEST_F(Large, OnlyTheNearestLiveNodesReportAFailedNode) {
+TEST_F(LargeClusterGossip, AFailedNodeIsReportedOnlyByItsFourNearestLiveNeighbours) {
     for (std::uint64_t node : {9u, 10u}) cluster.kill(node);
     ASSERT_TRUE(all_find(10, PeerState::down, seconds(15)));
     for (std::uint64_t node = 1; node <= count; ++node) {
@@ -98,13 +98,13 @@ TEST_F(Large, OnlyTheNearestLiveNodesReportAFailedNode) {
     }
 }
 
-TEST_F(Large, TwoSurvivingNodesMarkAllOtherNodesDown) {
+TEST_F(LargeClusterGossip, TwoSurvivingNodesMarkAllOtherNodesDown) {
     for (std::uint64_t node = 3; node <= count; ++node) cluster.kill(node);
     for (std::uint64_t node = 3; node <= count; ++node) EXPECT_TRUE(all_find(node, PeerState::down, seconds(20)));
     EXPECT_EQ(cluster.at(1).meter.value("member_marked_down"), 18);
 }
 
-TEST_F(Large, OldOrImplausibleHeartbeatsDoNotMakeADeadNodeLookAlive) {
+TEST_F(LargeClusterGossip, OldOrImplausibleHeartbeatsDoNotMakeADeadNodeLookAlive) {
     cluster.kill(5);
     ASSERT_TRUE(all_find(5, PeerState::down, seconds(15)));
     const std::uint64_t last = cluster.at(1).members.heartbeat(NodeId{5});
@@ -122,7 +122,7 @@ TEST_F(Large, OldOrImplausibleHeartbeatsDoNotMakeADeadNodeLookAlive) {
     EXPECT_EQ(cluster.at(1).members.heartbeat(NodeId{5}), last);
 }
 
-TEST_F(Large, ANodeRaisesItsHeartbeatAboveAFalselyReportedOneAndStaysAlive) {
+TEST_F(LargeClusterGossip, ANodeStaysAliveByOvertakingATooHighHeartbeatThatAPeerClaimsForIt) {
     const std::uint64_t high = cluster.at(5).members.self().heartbeat + 500;
     cluster.inject(2, 1, 1, wire::GossipDelta{{}, {}, {{NodeId{5}, high, 1}}});
     cluster.run(seconds(30));
@@ -131,7 +131,7 @@ TEST_F(Large, ANodeRaisesItsHeartbeatAboveAFalselyReportedOneAndStaysAlive) {
     EXPECT_EQ(cluster.at(1).meter.value("member_marked_down"), 0);
 }
 
-TEST_F(Large, ANodeThatRestartsWithTheSameIncarnationSpreadsItsNewAddress) {
+TEST_F(LargeClusterGossip, ANodeThatRestartsWithTheSameIncarnationSpreadsItsNewAddress) {
     cluster.run(seconds(40));
     wire::RosterEntry self = GossipCluster::entry(3);
     self.link_at = "n3:66";
@@ -142,7 +142,7 @@ TEST_F(Large, ANodeThatRestartsWithTheSameIncarnationSpreadsItsNewAddress) {
     EXPECT_EQ(cluster.at(3).meter.value("member_duplicate_names"), 0);
 }
 
-TEST_F(Large, ANewNodeDoesNotTakeTheLastHeartbeatOfADeadNodeAsASignOfLife) {
+TEST_F(LargeClusterGossip, ANewNodeDoesNotTakeTheLastHeartbeatOfADeadNodeAsASignOfLife) {
     cluster.kill(5);
     ASSERT_TRUE(all_find(5, PeerState::down, seconds(15)));
     TestNode& newcomer = cluster.add_node(count + 1);
@@ -151,7 +151,7 @@ TEST_F(Large, ANewNodeDoesNotTakeTheLastHeartbeatOfADeadNodeAsASignOfLife) {
     EXPECT_EQ(newcomer.state(6), PeerState::alive);
 }
 
-TEST_F(Large, NodesSeeEachOtherAliveAgainAfterANetworkPartitionHeals) {
+TEST_F(LargeClusterGossip, NodesSeeEachOtherAliveAgainAfterANetworkPartitionHeals) {
     for (std::uint64_t a = 1; a <= 12; ++a)
         for (std::uint64_t b = 13; b <= count; ++b) cluster.cut_both(a, b);
     cluster.run(seconds(25));
@@ -161,7 +161,7 @@ TEST_F(Large, NodesSeeEachOtherAliveAgainAfterANetworkPartitionHeals) {
     EXPECT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(10)));
 }
 
-TEST_F(Large, WithMessageLossOnlyAPausedNodeIsMarkedDown) {
+TEST_F(LargeClusterGossip, WithMessageLossOnlyAPausedNodeIsMarkedDown) {
     cluster.loss_percent = 20;
     cluster.pause(4, seconds(30));
     cluster.run(seconds(90));
@@ -169,7 +169,7 @@ TEST_F(Large, WithMessageLossOnlyAPausedNodeIsMarkedDown) {
         EXPECT_EQ(cluster.at(node).meter.value("member_marked_down"), node == 4 ? 0 : 1) << node;
 }
 
-TEST_F(Large, TheClockSkewWarningEndsSoonAfterTheClockIsCorrected) {
+TEST_F(LargeClusterGossip, TheClockSkewWarningEndsSoonAfterTheClockIsCorrected) {
     cluster.clocks[3] = seconds(90);
     cluster.run(seconds(30));
     EXPECT_NE(cluster.at(4).members.clock_problem().find("n3 ("), std::string::npos);
@@ -177,7 +177,7 @@ TEST_F(Large, TheClockSkewWarningEndsSoonAfterTheClockIsCorrected) {
     EXPECT_TRUE(all_see(0, seconds(40), [](TestNode& node) { return node.members.clock_problem().empty(); }));
 }
 
-TEST_F(Large, ANodeWithAnOlderProtocolJoinsAndSuspectsNoPeer) {
+TEST_F(LargeClusterGossip, ANodeWithAnOlderProtocolJoinsAndSuspectsNoPeer) {
     wire::RosterEntry older = GossipCluster::entry(count + 1);
     older.protocol_max = 12;
     TestNode& joined = cluster.add_node(older);
@@ -188,7 +188,7 @@ TEST_F(Large, ANodeWithAnOlderProtocolJoinsAndSuspectsNoPeer) {
     EXPECT_EQ(joined.members.changes(), changes);
 }
 
-TEST(SmallClusters, SpreadStatisticsWithEveryHeartbeat) {
+TEST(SmallClusterGossip, SpreadsStatisticsWithEveryHeartbeat) {
     GossipCluster cluster(6);
     cluster.move_in_up_to(20);
     cluster.run(seconds(10));

@@ -191,7 +191,7 @@ TEST(CoreAlone, DoesNotKnowTheMessagesOfModulesThatAreNotLinked) {
         EXPECT_FALSE(wire::is_known_kind(number, wire::protocol_max));
 }
 
-TEST(OwnModule, AddsAMessageAndAnAdminCall) {
+TEST(CustomModule, AddsAMessageAndAnAdminCall) {
     BareNode first(1), second(2);
     first.attach_echo();
     second.attach_echo();
@@ -204,7 +204,7 @@ TEST(OwnModule, AddsAMessageAndAnAdminCall) {
     EXPECT_EQ(first.answered->as<EchoReport>()->path, (std::vector{first.id(), second.id()}));
 }
 
-TEST(OwnModule, ItsMessageIsValidatedLikeThoseOfTheCore) {
+TEST(CustomModule, AModulesMessageIsValidatedLikeAMessageOfTheCore) {
     const Echo echo{{7}, false, {NodeId{1}}};
     Bytes bytes, oversized;
     wire::encode(echo, bytes);
@@ -219,7 +219,7 @@ TEST(OwnModule, ItsMessageIsValidatedLikeThoseOfTheCore) {
     EXPECT_FALSE(wire::is_known(echo, wire::protocol_max - 1));
 }
 
-TEST(OwnModuleDeathTest, TwoMessagesCannotShareANumber) {
+TEST(CustomModuleDeathTest, TwoMessagesCannotShareANumber) {
     EXPECT_DEATH(wire::describe<Echo>(1, "other", wire::protocol_max), "every message has a number of its own");
 }
 

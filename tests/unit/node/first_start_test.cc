@@ -10,7 +10,7 @@
 namespace ashlar::ledger {
 namespace {
 
-class Birth : public testing::Test {
+class NodeStartTest : public testing::Test {
 protected:
     node::Identity wanted() {
         node::Identity identity;
@@ -48,7 +48,7 @@ protected:
     node::EngineKeeps keeps_ = node::EngineKeeps::all;
 };
 
-TEST_F(Birth, TheFirstStartCreatesTheIdentityTheRingAndTheDefaultTable) {
+TEST_F(NodeStartTest, TheFirstStartCreatesTheIdentityTheRingAndTheDefaultTable) {
     ASSERT_TRUE(begin(wanted()));
     const State& state = ledger_->state();
     EXPECT_NE(state.node.value, 0u);
@@ -65,7 +65,7 @@ TEST_F(Birth, TheFirstStartCreatesTheIdentityTheRingAndTheDefaultTable) {
     EXPECT_EQ(state.starts, 0u);
 }
 
-TEST_F(Birth, VersionCountersSkipTheReservedBlockAfterACrashButNotAfterACleanStop) {
+TEST_F(NodeStartTest, VersionCountersSkipTheReservedBlockAfterACrashButNotAfterACleanStop) {
     ASSERT_TRUE(begin(wanted()));
     NodeId node = ledger_->state().node;
     ASSERT_TRUE(begin(wanted()));
@@ -81,7 +81,7 @@ TEST_F(Birth, VersionCountersSkipTheReservedBlockAfterACrashButNotAfterACleanSto
     EXPECT_EQ(ledger_->state().starts, 1u);
 }
 
-TEST_F(Birth, AClusterMemberBeginsANewIncarnationAfterACrash) {
+TEST_F(NodeStartTest, AClusterMemberBeginsANewIncarnationAfterACrash) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
@@ -90,7 +90,7 @@ TEST_F(Birth, AClusterMemberBeginsANewIncarnationAfterACrash) {
     EXPECT_EQ(ledger_->state().incarnation, 2u);
 }
 
-TEST_F(Birth, AMemberKeepsItsVectorClockIdOverARestartOnlyIfOthersConfirmThatItsDiskIsCurrent) {
+TEST_F(NodeStartTest, ARestartedMemberKeepsItsVectorClockIdOnlyIfPeersConfirmItsDiskIsCurrent) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
@@ -131,7 +131,7 @@ TEST_F(Birth, AMemberKeepsItsVectorClockIdOverARestartOnlyIfOthersConfirmThatIts
     EXPECT_EQ(ledger_->state().known_life(), ledger_->state().life());
 }
 
-TEST_F(Birth, ADuplicateOfARunningNodeLeavesItsMetadataUnchanged) {
+TEST_F(NodeStartTest, ANodeThatDuplicatesARunningNodesIdentityDoesNotChangeItsMetadata) {
     ASSERT_TRUE(begin(wanted()));
     const State before = ledger_->state();
     node::RememberedIdentity past;
@@ -140,7 +140,7 @@ TEST_F(Birth, ADuplicateOfARunningNodeLeavesItsMetadataUnchanged) {
     EXPECT_EQ(ledger_->state(), before);
 }
 
-TEST_F(Birth, AVolatileEngineMarksAllRangesAsMissingUnlessTheNodeIsAlone) {
+TEST_F(NodeStartTest, AClusterMemberWithAnInMemoryEngineMarksAllRangesAsMissingAfterARestart) {
     keeps_ = node::EngineKeeps::nothing;
     ASSERT_TRUE(begin(wanted()));
     stop_clean(10);
@@ -157,7 +157,7 @@ TEST_F(Birth, AVolatileEngineMarksAllRangesAsMissingUnlessTheNodeIsAlone) {
     EXPECT_EQ(ledger_->state().incarnation, 2u) << "versions it named are elsewhere only";
 }
 
-TEST_F(Birth, AnOutdatedDiskMarksAllRangesAsMissing) {
+TEST_F(NodeStartTest, AnOutdatedDiskMarksAllRangesAsMissing) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
@@ -176,7 +176,7 @@ TEST_F(Birth, AnOutdatedDiskMarksAllRangesAsMissing) {
     EXPECT_GT(ledger_->state().incarnation, ledger::incarnation_of(past.latest));
 }
 
-TEST_F(Birth, AStartWhoseEngineFailsUsesUpNoIncarnation) {
+TEST_F(NodeStartTest, AStartThatFailsToOpenTheEngineDoesNotRaiseTheIncarnation) {
     ASSERT_TRUE(begin(wanted()));
     for (int i = 0; i < 3; ++i) {
         ledger_ = std::move(*Ledger::open(disk_));
@@ -187,7 +187,7 @@ TEST_F(Birth, AStartWhoseEngineFailsUsesUpNoIncarnation) {
     EXPECT_EQ(ledger_->state().starts, 1u);
 }
 
-TEST_F(Birth, IncarnationsAlwaysRiseAndTheStartFailsWhenTheyRunOut) {
+TEST_F(NodeStartTest, EveryStartRaisesTheIncarnationAndFailsOnceTheMaximumIsReached) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.starts = 0xfffe;
@@ -220,7 +220,7 @@ TEST_F(Birth, IncarnationsAlwaysRiseAndTheStartFailsWhenTheyRunOut) {
         << "it goes on while it stops cleanly among others";
 }
 
-TEST_F(Birth, ANodeCreatesNoRingAloneIfItExpectsOthersOrHasVotedWithThem) {
+TEST_F(NodeStartTest, ANodeFormsNoSingleNodeRingIfItExpectsPeersOrHasAlreadyVotedWithThem) {
     node::Identity identity = wanted();
     identity.expect = 3;
     ASSERT_TRUE(begin(identity));
@@ -241,7 +241,7 @@ TEST_F(Birth, ANodeCreatesNoRingAloneIfItExpectsOthersOrHasVotedWithThem) {
     EXPECT_EQ(ledger_->state().agreed.ring.members[0].node, node);
 }
 
-TEST_F(Birth, TheConfiguredReplicatorAppliesOnlyUntilThereAreOtherMembers) {
+TEST_F(NodeStartTest, TheReplicatorSettingCanChangeTheReplicatorOnlyWhileTheNodeIsAlone) {
     ASSERT_TRUE(begin(wanted()));
     node::Identity other = wanted();
     other.replicator = "m";
@@ -255,7 +255,7 @@ TEST_F(Birth, TheConfiguredReplicatorAppliesOnlyUntilThereAreOtherMembers) {
     EXPECT_EQ(moved.error().code, Code::unsupported);
     EXPECT_NE(moved.error().detail.find("replicator m, which is not loaded"), std::string::npos)
         << moved.error().detail;
-    // With both replicators loaded, the start succeeds and keeps the one that has placed the keys.
+    // With both replicators loaded, the start succeeds, and the node keeps using the replicator that placed its keys.
     node::Identity both = wanted();
     both.replicators = {"l", "m"};
     ASSERT_TRUE(begin(both));
@@ -268,7 +268,7 @@ TEST_F(Birth, TheConfiguredReplicatorAppliesOnlyUntilThereAreOtherMembers) {
     EXPECT_EQ(node::replicator_of(ledger_->state(), "m"), "l") << "a plan has changed it";
 }
 
-TEST_F(Birth, AnUnusedSingleNodeCanBeConfiguredForAnotherCluster) {
+TEST_F(NodeStartTest, AnUnusedSingleNodeCanBeConfiguredForAnotherCluster) {
     node::Identity member = wanted();
     member.cluster = "shop";
     member.expect = 3;
@@ -294,7 +294,7 @@ TEST_F(Birth, AnUnusedSingleNodeCanBeConfiguredForAnotherCluster) {
     EXPECT_NE(ledger_->state().node, alone);
 }
 
-TEST_F(Birth, AConfigurationThatContradictsTheDataFailsAndNamesTheSetting) {
+TEST_F(NodeStartTest, AConfigurationThatContradictsTheDataFailsAndNamesTheSetting) {
     ASSERT_TRUE(begin(wanted()));
     auto refused = [this](auto change, const char* word, const char* other) {
         node::Identity identity = wanted();

@@ -51,7 +51,7 @@ struct Start {
     std::vector<IdentityCheck::Letter> said, answers;
 };
 
-TEST(IdentityCheck, ASingleNodeOrANonMemberAsksNobody) {
+TEST(IdentityCheck, ANodeThatIsAloneOrNotYetAMemberSendsNoQueries) {
     EXPECT_TRUE(Start(disk(1)).inquiry.over(Instant{0}));
     ledger::State without = disk();
     without.node = NodeId{77};
@@ -67,7 +67,7 @@ TEST(IdentityCheck, AsksEveryMemberBeforeAnnouncingAnIncarnation) {
     EXPECT_EQ(delta.entries.front().background_at, "here") << "where it is to be answered";
 }
 
-TEST(IdentityCheck, ConfirmsTheDiskAsSoonAsAllMembersReportNoLaterRun) {
+TEST(IdentityCheck, ConfirmsThatTheDiskIsCurrentOnceNoMemberRemembersALaterStart) {
     Start start;
     start.hear(2, own(first_incarnation | 4));
     EXPECT_FALSE(start.inquiry.over(start.now)) << "the other one may know more";
@@ -89,7 +89,7 @@ TEST(IdentityCheck, LearnsTheLatestEpochOfAnyMember) {
     EXPECT_EQ(start.inquiry.past()->epoch, Epoch{8});
 }
 
-TEST(IdentityCheck, WithoutAnswersTheStartContinuesUnconfirmed) {
+TEST(IdentityCheck, TheNodeStartsWithAnUnconfirmedDiskIfNoMemberAnswers) {
     Start start;
     EXPECT_FALSE(start.inquiry.over(start.now));
     start.pass(IdentityCheck::patience_most);
@@ -104,7 +104,7 @@ TEST(IdentityCheck, MembersWithoutARecordOfTheNodeDoNotConfirmThatItsDiskIsCurre
     EXPECT_FALSE(start.inquiry.past()->is_confirmed);
 }
 
-TEST(IdentityCheck, FailsAsAnOutdatedCopyIfMembersRememberALaterStart) {
+TEST(IdentityCheck, RejectsTheDiskAsOutdatedIfMembersRememberALaterStart) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation | 5));
     ASSERT_TRUE(start.inquiry.over(start.now)) << "whoever was at this address is gone";
@@ -115,7 +115,7 @@ TEST(IdentityCheck, FailsAsAnOutdatedCopyIfMembersRememberALaterStart) {
     EXPECT_NE(past.error().detail.find("1.4"), std::string::npos) << past.error().detail;
 }
 
-TEST(IdentityCheck, ALaterIncarnationThatMembersKnowOnlyFromTheirDisksIsRecordedButAllowsTheStart) {
+TEST(IdentityCheck, ALaterIncarnationKnownOnlyFromPeersDisksMarksTheDiskOutdatedButAllowsTheStart) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation * 3 | 5, 0));
     ASSERT_TRUE(start.inquiry.over(start.now));
@@ -126,7 +126,7 @@ TEST(IdentityCheck, ALaterIncarnationThatMembersKnowOnlyFromTheirDisksIsRecorded
     EXPECT_TRUE(past->is_older());
 }
 
-TEST(IdentityCheck, AMemberThatIsAlsoStartingCannotConfirmTheDiskUntilAllMembersHaveAnswered) {
+TEST(IdentityCheck, AnswersFromMembersThatAreAlsoStartingConfirmTheDiskOnlyIfAllMembersAnswer) {
     Start start;
     start.hear(2, own(first_incarnation | 4, 0));
     start.pass(IdentityCheck::others_most);
@@ -139,7 +139,7 @@ TEST(IdentityCheck, AMemberThatIsAlsoStartingCannotConfirmTheDiskUntilAllMembers
     EXPECT_FALSE(start.inquiry.past()->is_older());
 }
 
-TEST(IdentityCheck, FailsAsAnOutdatedCopyIfAMemberRemembersHigherVersionCounters) {
+TEST(IdentityCheck, RejectsTheDiskAsOutdatedIfAMemberRemembersHigherVersionCounters) {
     Start start;
     wire::RosterEntry entry = own(first_incarnation | 4);
     entry.counters = 1000;
@@ -150,7 +150,7 @@ TEST(IdentityCheck, FailsAsAnOutdatedCopyIfAMemberRemembersHigherVersionCounters
     EXPECT_FALSE(start.inquiry.past());
 }
 
-TEST(IdentityCheck, TheStartContinuesIfOnlyAMinorityReportsALaterRunOrTheReportIsImplausible) {
+TEST(IdentityCheck, AllowsTheStartIfALaterRunIsReportedOnlyByAMinorityOrIsImplausible) {
     Start start(disk(5));
     start.hear(2, own(first_incarnation | 5));
     for (std::uint64_t from : {3u, 4u, 5u}) start.hear(from, own(first_incarnation | 4));
@@ -162,7 +162,7 @@ TEST(IdentityCheck, TheStartContinuesIfOnlyAMinorityReportsALaterRunOrTheReportI
     EXPECT_TRUE(lied_to.inquiry.past());
 }
 
-TEST(IdentityCheck, TimestampsResumeFromTheNodesLastKnownTimeButNotBeyondTheMembersClocks) {
+TEST(IdentityCheck, TimestampsResumeFromTheNodesLastGossipedTimeCappedByItsPeersClocks) {
     for (std::int64_t others_show : {900, 1'100}) {
         Start start;
         wire::RosterEntry known = own(first_incarnation | 4);
@@ -185,7 +185,7 @@ TEST(IdentityCheck, AnAnswerFromANonMemberIsIgnored) {
     EXPECT_TRUE(start.inquiry.past());
 }
 
-TEST(IdentityCheck, ANodeLastSeenAtAnotherAddressIsProbedThereUnlessItAnnouncedItsStop) {
+TEST(IdentityCheck, ProbesTheNodesFormerAddressForADuplicateUnlessItStoppedCleanlyThere) {
     Start moved;
     wire::RosterEntry entry = own(first_incarnation | 4, 7, "there");
     entry.stopping = true;
@@ -203,7 +203,7 @@ TEST(IdentityCheck, ANodeLastSeenAtAnotherAddressIsProbedThereUnlessItAnnouncedI
     EXPECT_TRUE(killed.inquiry.past()->is_confirmed);
 }
 
-TEST(IdentityCheck, AProcessThatAnswersWithThisIdentityIsADuplicate) {
+TEST(IdentityCheck, DetectsADuplicateWhenAnotherProcessAnswersWithThisNodesId) {
     Start start;
     for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation | 5, 7, "there"));
     EXPECT_FALSE(start.inquiry.over(start.now));
@@ -212,7 +212,7 @@ TEST(IdentityCheck, AProcessThatAnswersWithThisIdentityIsADuplicate) {
     EXPECT_EQ(start.inquiry.past()->duplicate_at, "there");
 }
 
-TEST(IdentityCheck, AHeartbeatThatKeepsRisingAtAnotherAddressRevealsADuplicate) {
+TEST(IdentityCheck, DetectsADuplicateWhenThisNodesHeartbeatKeepsRisingAtAnotherAddress) {
     Start start;
     for (std::uint64_t beat : {7u, 8u, 9u})
         for (std::uint64_t from : {2u, 3u}) start.hear(from, own(first_incarnation | 4, beat, "there"));

@@ -1,4 +1,5 @@
-// Each kind of invariant stops the process with its own message, while the closest legal case passes.
+// Tests that violating each kind of invariant aborts the process with its own message, while a similar legal action
+// passes.
 #include "kit/invariant.h"
 
 #include <gtest/gtest.h>
@@ -100,7 +101,7 @@ TEST_F(LedgerDeathTest, LoweringTheVersionCounterOrTheIncarnationAborts) {
     EXPECT_DEATH(store(), "incarnation and version counter never fall");
 }
 
-TEST_F(LedgerDeathTest, AFileWithImpossibleCountersIsToleratedOrRejectedWithoutAborting) {
+TEST_F(LedgerDeathTest, AMetadataFileWithImpossibleCountersNeverAbortsTheNode) {
     state.counter_lease = 1;
     state.clean = false;
     ASSERT_TRUE(store());

@@ -1,4 +1,5 @@
-// How a node detects that it runs on an outdated copy of its disk, and stops counting for reads until it is repaired.
+// Tests how a node detects that it runs on an outdated copy of its disk, and stops counting towards read quorums until
+// it is repaired.
 #include <gtest/gtest.h>
 
 #include "node/older_copy.h"
@@ -12,9 +13,9 @@ constexpr std::uint32_t lost = 1 << 16 | 5;
 constexpr std::uint32_t life = 2 << 16;
 
 /// Sets up node 1 of three, after a start at which no member could confirm that its disk was up to date.
-class OlderCopyTest : public testing::Test {
+class OutdatedDiskTest : public testing::Test {
 protected:
-    OlderCopyTest() {
+    OutdatedDiskTest() {
         for (std::uint64_t node : {1u, 2u, 3u}) ring_.members.push_back(Member{NodeId{node}, "dc1", "r", 1});
         past_.is_answered = true;
         past_.known = past_.latest = known;
@@ -40,7 +41,7 @@ protected:
     std::optional<node::OlderCopy> copy_;
 };
 
-TEST_F(OlderCopyTest, AnIncarnationUnknownToTheDiskMarksAllRangesAsMissingUntilRepair) {
+TEST_F(OutdatedDiskTest, APeerThatKnowsALaterIncarnationMakesTheNodeMarkAllRangesAsMissing) {
     begin();
     EXPECT_TRUE(hear(2, {{self_, lost, 0}})) << "that is all the message says";
     EXPECT_FALSE(gaps_.complete(TableId{1}, TokenRange{}));
@@ -55,7 +56,7 @@ TEST_F(OlderCopyTest, AnIncarnationUnknownToTheDiskMarksAllRangesAsMissingUntilR
     EXPECT_EQ(copy_->problem(), "");
 }
 
-TEST_F(OlderCopyTest, AMembersRecordOfHigherVersionCountersRevealsAnOutdatedDisk) {
+TEST_F(OutdatedDiskTest, AMembersRecordOfHigherVersionCountersRevealsAnOutdatedDisk) {
     past_.lease = 100;
     begin();
     const auto hear_noted_lease = [this](std::uint32_t incarnation, std::uint64_t lease) {
@@ -70,7 +71,7 @@ TEST_F(OlderCopyTest, AMembersRecordOfHigherVersionCountersRevealsAnOutdatedDisk
     EXPECT_FALSE(copy_->is_proven()) << "all nodes may have been restored from copies";
 }
 
-TEST_F(OlderCopyTest, AMemberWithMuchNewerDataStopsTheNodeUnlessItsDiskWasConfirmedAsCurrent) {
+TEST_F(OutdatedDiskTest, ANodeStopsIfAMemberShowsThatItsUnconfirmedDiskIsFiveMinutesOutOfDate) {
     past_.lease = 100;
     past_.last_run.until = WallTime{1};
     const auto is_stopped_by = [this](std::uint32_t incarnation, std::int64_t newer_by) {
@@ -89,13 +90,13 @@ TEST_F(OlderCopyTest, AMemberWithMuchNewerDataStopsTheNodeUnlessItsDiskWasConfir
     EXPECT_FALSE(is_stopped_by(known, 300));
 }
 
-TEST_F(OlderCopyTest, TheNodeTakesAnIncarnationAboveTheOneThatItsDiskLacks) {
+TEST_F(OutdatedDiskTest, TheNodeRaisesItsIncarnationAboveTheHighestThatAMemberReports) {
     begin();
     hear(2, {{self_, 7 << 16 | 1, 0}});
     EXPECT_EQ(changes_.state().incarnation, 8u);
 }
 
-TEST_F(OlderCopyTest, KnownIncarnationsAndReportsFromNonMembersMarkNoRangeAsMissing) {
+TEST_F(OutdatedDiskTest, ReportsOfKnownIncarnationsOrFromNonMembersDoNotMarkTheDiskAsOutdated) {
     begin();
     EXPECT_FALSE(hear(2, {{NodeId{2}, lost, 9}, {self_, known, 9}})) << "others read it, too";
     hear(2, {{self_, life, 0}});
@@ -105,7 +106,7 @@ TEST_F(OlderCopyTest, KnownIncarnationsAndReportsFromNonMembersMarkNoRangeAsMiss
     EXPECT_EQ(copy_->problem(), "");
 }
 
-TEST_F(OlderCopyTest, AnIncarnationAboveTheCurrentOneMarksNoRangeAsMissing) {
+TEST_F(OutdatedDiskTest, AReportOfAnIncarnationAboveTheRunningOneDoesNotMarkTheDiskAsOutdated) {
     begin();
     hear(2, {{self_, life + 1, 7}});
     EXPECT_FALSE(gaps_.any()) << "then it takes no part";
@@ -115,7 +116,7 @@ TEST_F(OlderCopyTest, AnIncarnationAboveTheCurrentOneMarksNoRangeAsMissing) {
     EXPECT_FALSE(gaps_.any());
 }
 
-TEST_F(OlderCopyTest, AnOutdatedCopyFoundAtTheStartAppearsInTheStatus) {
+TEST_F(OutdatedDiskTest, AnOutdatedCopyFoundAtTheStartAppearsInTheStatus) {
     past_.latest = lost;
     ledger::State state = stage_.ledger->state();
     ledger::open_gap(state, TokenRange{});

@@ -21,7 +21,7 @@ void write_as(TestCluster& cluster, std::uint32_t to, std::uint32_t as, View pro
     cluster.run(milliseconds(100));
 }
 
-TEST(ProvenNames, AMembersMessagesAreRejectedIfSentWithAnotherNodesCertificate) {
+TEST(PeerAuthentication, AMembersMessagesAreRejectedIfSentWithAnotherNodesCertificate) {
     TestCluster cluster(3);
     cluster.run(seconds(3));  // The nodes learn each other's names.
     const std::string second = cluster.at(2).name(), third = cluster.at(3).name();
@@ -33,7 +33,7 @@ TEST(ProvenNames, AMembersMessagesAreRejectedIfSentWithAnotherNodesCertificate) 
     EXPECT_EQ(held(cluster, 1, "plain"), "written") << "without TLS nothing is proven";
 }
 
-TEST(ProvenNames, GossipDoesNotRenameAMember) {
+TEST(PeerAuthentication, GossipDoesNotRenameAMember) {
     TestCluster cluster(3);
     cluster.run(seconds(3));
     const std::string second = cluster.at(2).name(), third = cluster.at(3).name();

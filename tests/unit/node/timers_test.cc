@@ -7,7 +7,7 @@
 namespace ashlar::test {
 namespace {
 
-class RestingTimers : public testing::Test {
+class DeferredTimerChecks : public testing::Test {
 protected:
     /// Lets the node check its timers just before maintenance is due, and then advances the time until it is due.
     void SetUp() override {
@@ -26,21 +26,21 @@ protected:
     std::uint32_t before = 0;
 };
 
-TEST_F(RestingTimers, AreSkippedAfterReadsAndSyncedWrites) {
+TEST_F(DeferredTimerChecks, TimersAreNotCheckedAfterEachReadOrSyncedWrite) {
     EXPECT_EQ(stage.get("k").value(), "v");
     EXPECT_EQ(stage.put("other", "w").item.achieved.synced, 1u);
     stage.settle();
     EXPECT_FALSE(were_asked());
 }
 
-TEST_F(RestingTimers, RunEveryMillisecondWhileRequestsContinue) {
+TEST_F(DeferredTimerChecks, TimersAreCheckedEveryMillisecondWhileRequestsContinue) {
     stage.pass(microseconds(500));
     EXPECT_EQ(stage.get("k").value(), "v");
     stage.settle();
     EXPECT_TRUE(were_asked());
 }
 
-TEST_F(RestingTimers, RunSoonAfterTheLastRequest) {
+TEST_F(DeferredTimerChecks, TimersAreCheckedSoonAfterTheLastRequest) {
     EXPECT_EQ(stage.get("k").value(), "v");
     stage.settle();
     ASSERT_LE(stage.woken_at, stage.now.steady + milliseconds(20));
@@ -49,7 +49,7 @@ TEST_F(RestingTimers, RunSoonAfterTheLastRequest) {
     EXPECT_TRUE(were_asked());
 }
 
-TEST_F(RestingTimers, RunAtOnceAfterAnEventThatIsNotAReadOrAWrite) {
+TEST_F(DeferredTimerChecks, TimersAreCheckedAtOnceAfterAnyEventOtherThanAReadOrWrite) {
     stage.step(port::LinkLost{NodeId{7}});
     stage.settle();
     EXPECT_TRUE(were_asked());

@@ -34,7 +34,7 @@ protected:
     node::Watermark last_;
 };
 
-TEST_F(Watermarks, OnlyAWatermarkFromTheLastCleanStopShowsThatTheEngineHasAllWrites) {
+TEST_F(Watermarks, TheEngineCountsAsCompleteOnlyIfTheLastCleanStopWroteTheWatermark) {
     EXPECT_EQ(*check(), EngineKeeps::unproven) << "an earlier release wrote none";
     ASSERT_TRUE(files_.write_both(last_));
     EXPECT_EQ(*check(), EngineKeeps::all);
@@ -52,7 +52,7 @@ TEST_F(Watermarks, TheStartFailsIfTheWatermarkIsOlderThanTheLastCleanStop) {
     expect_refusal("it is from before the node's last stop");
 }
 
-TEST_F(Watermarks, AnOutdatedDiskIsRejectedOnlyIfAMemberMayHavePurgedTombstonesSince) {
+TEST_F(Watermarks, AnOutdatedDiskIsRejectedOnlyIfTombstonesMayHaveBeenPurgedSinceItWasCopied) {
     ASSERT_TRUE(files_.write_both(last_));
     const auto starts = [&](WallTime last_contact, WallTime now) {
         node::RememberedIdentity past;
@@ -74,7 +74,7 @@ TEST_F(Watermarks, AnOutdatedDiskIsRejectedOnlyIfAMemberMayHavePurgedTombstonesS
     EXPECT_TRUE(starts(late, late));
 }
 
-TEST_F(Watermarks, AStartThatSomeMembersHaveNotConfirmedIsRememberedAcrossRestarts) {
+TEST_F(Watermarks, TheWatermarkRecordsWhichMembersHaveNotYetConfirmedTheLastStart) {
     last_.start = {WallTime{500}, 7, 10, 100, 200, {NodeId{2}, NodeId{3}}};
     ASSERT_TRUE(files_.write_both(last_));
     const node::LastRun run = *files_.last_run(state_);
@@ -88,7 +88,7 @@ TEST_F(Watermarks, AStartThatSomeMembersHaveNotConfirmedIsRememberedAcrossRestar
     EXPECT_EQ(files_.last_run(state_)->last_contact(NodeId{3}), WallTime{0}) << "an earlier release has run since";
 }
 
-TEST_F(Watermarks, SkippedVersionCountersAreDetectedEvenAfterAStartThatWroteNoWatermark) {
+TEST_F(Watermarks, ARollbackIsDetectedFromVersionCountersEvenIfTheLastStartWroteNoWatermark) {
     state_.counter_lease = 100;
     state_.agreed.ring.members.emplace_back().node = NodeId{state_.node.value + 1};
     const std::uint32_t life = state_.life();
@@ -114,7 +114,7 @@ TEST_F(Watermarks, ADirectoryThatWasMarkedAsOutdatedIsRefusedUntilTheOperatorAcc
     EXPECT_EQ(*check(), EngineKeeps::nothing);
 }
 
-TEST_F(Watermarks, AnIdleNodeRenewsItsWatermarkOnceAfterHalfOfTheGracePeriod) {
+TEST_F(Watermarks, AnIdleNodeRewritesItsWatermarkOnceAfterHalfOfTheTombstoneGracePeriod) {
     port::Works works;
     ledger::Changes changes{*stage_.ledger, works};
     const request::DotCounters dots{changes};
@@ -132,7 +132,7 @@ TEST_F(Watermarks, AnIdleNodeRenewsItsWatermarkOnceAfterHalfOfTheGracePeriod) {
     EXPECT_EQ(written_after(5000), 301);
 }
 
-TEST_F(Watermarks, AnEngineThatLacksOneWriteIsRefusedUntilTheOperatorAcceptsIt) {
+TEST_F(Watermarks, AnEngineBehindTheWatermarkIsRefusedUntilTheOperatorRemovesTheWatermark) {
     ++last_.synced;
     ASSERT_TRUE(files_.write_both(last_));
     expect_refusal("engine/ in node.data_directory is an outdated copy");
@@ -140,13 +140,13 @@ TEST_F(Watermarks, AnEngineThatLacksOneWriteIsRefusedUntilTheOperatorAcceptsIt) 
     EXPECT_EQ(*check(), EngineKeeps::nothing);
 }
 
-TEST_F(Watermarks, TheEngineOfAnotherNodeIsRefused) {
+TEST_F(Watermarks, AnEngineDirectoryThatBelongsToAnotherNodeIsRefused) {
     last_.node.value ^= 1;
     ASSERT_TRUE(files_.write_both(last_));
     expect_refusal("belongs to node");
 }
 
-TEST_F(Watermarks, NodeMetadataWithALowerCounterIncarnationOrEpochThanTheWatermarkIsRefused) {
+TEST_F(Watermarks, NodeMetadataThatIsOlderThanTheWatermarkIsRefused) {
     node::Watermark counter = last_, life = last_, epoch = last_;
     counter.counter = state_.counter_lease + 1;
     ++life.life;

@@ -1,5 +1,5 @@
-// A node never drops data of which it is a replica or which it still has to deliver, and purges tombstones only as far
-// as anti-entropy has verified.
+// Tests that a node never drops data that it replicates or still has to deliver, and purges only tombstones that
+// anti-entropy has found on all replicas.
 #include <gtest/gtest.h>
 
 #include "repair/foreign_ranges.h"
@@ -44,7 +44,7 @@ TEST(DropRangeDeathTest, AbortsIfTheNodeIsAReplicaOfTheRangeOrHasUndeliveredHint
 }
 
 /// One of the four nodes is not a replica of the first partition, but is a replica of other partitions in the range.
-TEST(DropRange, AHashRequestThatSpansOwnAndOtherNodesPartitionsDropsNoData) {
+TEST(DropRange, AHashRequestThatAlsoCoversOtherNodesPartitionsDoesNotMakeANodeDropItsOwnData) {
     ClusterOptions options;
     options.nodes = 4;
     options.by_claims = true;
@@ -70,7 +70,7 @@ TEST(DropRange, AHashRequestThatSpansOwnAndOtherNodesPartitionsDropsNoData) {
     }
 }
 
-TEST(PermitLimit, AVerifiedRangeRaisesThePurgeCutoffOnlyAfterTheGracePeriod) {
+TEST(PurgeCutoff, RisesOnlyOneGracePeriodAfterARangeWasVerifiedInSync) {
     repair::PurgeProofs proofs(seconds(8));
     const auto at = [](std::int64_t second) { return Instant{0} + seconds(second); };
     for (std::int64_t second = 1; second <= 40; ++second) {

@@ -1,4 +1,4 @@
-// How a node responds to the comparisons that other nodes start.
+// Tests how a node responds to the anti-entropy comparisons that other nodes start.
 #include <gtest/gtest.h>
 
 #include "test_cluster.h"
@@ -28,7 +28,7 @@ void ask(TestNode& node, const wire::Sender& from, TableId table) {
     node.settle();
 }
 
-TEST(ExchangeResponder, AnswersANewNodeAsSoonAsGossipBringsItsAddress) {
+TEST(ExchangeResponder, AnswersAnUnknownNodesRequestsAsSoonAsGossipDeliversItsAddress) {
     TestCluster cluster(3);
     TestNode& node = cluster.at(1);
     const wire::Sender newcomer{NodeId{9}, 1};

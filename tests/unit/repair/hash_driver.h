@@ -1,4 +1,5 @@
-// The Merkle trees over an engine, without a node. The test decides when blocking work runs and when time passes.
+// Runs the Merkle trees on a storage engine without a node. The test decides when blocking work runs and when time
+// passes.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// One table in a bundled engine, with its Merkle tree.
+// A test fixture with one table in a bundled storage engine, and the table's Merkle tree.
 #pragma once
 
 #include <map>

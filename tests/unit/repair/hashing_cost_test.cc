@@ -59,8 +59,8 @@ private:
     std::vector<TokenRange> partitions_;
 };
 
-/// Checks that `measure` reads about as much from a small store as from one eight times as large. Rescanning the
-/// written Merkle leaves would read all data, and fail this check.
+/// Checks that `measure` reads about as many bytes from a small store as from a store eight times as large. An
+/// implementation that rescanned every changed Merkle leaf would read all data, and fail this check.
 void expect_cost_independent_of_size(const std::function<std::uint64_t(StoreOnDisk&)>& measure) {
     StoreOnDisk small(16'000), large(128'000);
     const std::uint64_t of_small = measure(small), of_large = measure(large);

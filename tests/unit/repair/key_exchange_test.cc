@@ -24,7 +24,7 @@ protected:
         cluster.emplace(cast(std::move(older)));
         cluster->hold_back_comparisons();
     }
-    /// Stores every `step`th key from `first` on, below `end`, at one node only.
+    /// Stores the keys numbered from `first` up to but excluding `end`, in steps of `step`, on one node only.
     void plant(std::uint32_t node, int first, int end, int step = 1, std::uint32_t writer = 1) {
         std::deque<Bytes> kept;
         wire::PushEntries give{{}, cluster->at(node).node->ring().epoch, TableId{1}, {}};

@@ -1,5 +1,5 @@
-// Random writes, clock changes and tombstone purges over every bundled engine and resolver. Each hash from the Merkle
-// tree must equal that of a plain scan.
+// Runs random writes, clock changes and tombstone purges with every bundled engine and resolver. Each hash from the
+// Merkle tree must equal the hash that a plain scan computes.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -108,8 +108,8 @@ private:
         return entry ? *entry : Bytes();
     }
 
-    /// Moves the clock and one partition's purge cutoff, sometimes backwards. Neither goes back beyond the time or the
-    /// cutoff that compaction has already used.
+    /// Changes the clock and one partition's purge cutoff, sometimes backwards. Neither is set below a value that
+    /// compaction has already used.
     void move_clock() {
         if (random_.one_in(25)) {
             now_ = std::max(engine_keep_.now, WallTime{now_.us - up_to(10).us});
@@ -197,7 +197,8 @@ private:
         const auto scanned = store_.trees->ask({summed_table, Keep{now_, WallTime{0}}, false, size.unknown});
         ASSERT_TRUE(scanned);
         for (const Content& piece : scanned->pieces) size.bytes += piece.bytes;
-        // The clock may have been set back, and expired values stay expired. So accept the size at any time in between.
+        // A value stays expired if the clock is set back. Accept any size that was correct between the current time and
+        // the latest time that the clock has shown.
         ASSERT_LE(size.bytes, bytes_in(range, now_));
         ASSERT_GE(size.bytes, bytes_in(range, latest_));
     }

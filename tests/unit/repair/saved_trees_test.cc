@@ -1,4 +1,5 @@
-// Saved Merkle trees: whenever the power fails, a restart restores most of the leaves (buckets), and only correct ones.
+// Tests saving Merkle trees to disk. After a power failure at any moment, a restart must restore most of the leaves
+// (called buckets in the code), and every restored leaf must be correct.
 #include <gtest/gtest.h>
 
 #include "hashed_store.h"
@@ -27,7 +28,8 @@ protected:
         saver_.pump(store_.trees->turn);
         store_.trees->run();
     }
-    /// Starts from what a power failure leaves of both disks, checks every restored bucket, and returns their number.
+    /// Restarts from the disks as a power failure would leave them, checks every restored leaf, and returns their
+    /// number.
     std::size_t restored_after_crash(std::uint64_t seed = 1) {
         const auto engine_disk = store_.disk.crash(seed), own_disk = files_.crash(seed);
         sim::PlainHost host(*engine_disk, store_.joiner);
@@ -63,7 +65,7 @@ protected:
                      store_.host.log()};
 };
 
-TEST_F(SavedTreesTest, ACrashLosesOnlyTheBucketsWrittenSinceTheLastSave) {
+TEST_F(SavedTreesTest, ACrashLosesOnlyTheLeavesWrittenSinceTheLastSave) {
     ASSERT_EQ(buckets(), 64u);
     EXPECT_EQ(restored_after_crash(), 64u);
     store_.put(0, "changed");
@@ -74,7 +76,7 @@ TEST_F(SavedTreesTest, ACrashLosesOnlyTheBucketsWrittenSinceTheLastSave) {
     EXPECT_EQ(restored_after_crash(), 64u) << "a bucket with a tombstone is saved too";
 }
 
-TEST_F(SavedTreesTest, OnlyTheFirstWriteToASavedBucketAlsoWritesADirtyMark) {
+TEST_F(SavedTreesTest, OnlyTheFirstWriteToASavedLeafMarksItAsDirtyOnDisk) {
     const Sequence before = store_.engine->applied();
     store_.put(0, "first");
     const Sequence first = store_.engine->applied();
@@ -101,7 +103,7 @@ TEST_F(SavedTreesTest, AHashIsNotSavedBeforeTheWritesThatItCoversAreSynced) {
     EXPECT_EQ(restored_after_crash(), 64u);
 }
 
-TEST_F(SavedTreesTest, EveryRestoredBucketIsCorrectAfterRandomWritesFaultsAndCrashes) {
+TEST_F(SavedTreesTest, EveryRestoredLeafIsCorrectAfterRandomWritesFaultsAndCrashes) {
     sim::SeededRandom random(7);
     std::size_t restored = 0;
     for (std::uint64_t step = 1; step <= 300; ++step) {
@@ -144,7 +146,7 @@ TEST_F(SavedTreesTest, TheFileDoesNotGrowWithTheNumberOfSaves) {
     EXPECT_EQ(restored_after_crash(), 64u);
 }
 
-TEST_F(SavedTreesTest, AFileFromAnotherNodeRunOrEngineIsRemoved) {
+TEST_F(SavedTreesTest, ATreeFileSavedByAnotherNodeAnEarlierRunOrAnotherEngineIsDeleted) {
     const auto expect_removed = [&](const ledger::State& state, StorageEngine& engine, View reason) {
         const auto disk = files_.crash(1);
         TreeFile file(*disk);
@@ -160,19 +162,19 @@ TEST_F(SavedTreesTest, AFileFromAnotherNodeRunOrEngineIsRemoved) {
     for (const ledger::State& state : {restarted, converted}) expect_removed(state, *store_.engine, "the last run");
 }
 
-TEST_F(SavedTreesTest, AllBucketsAreSavedAgainWhenTheNodesIncarnationChanges) {
+TEST_F(SavedTreesTest, AllLeavesAreSavedAgainWhenTheNodesIncarnationChanges) {
     ++state_.starts;
     save();
     EXPECT_EQ(restored_after_crash(), 64u);
 }
 
-TEST_F(SavedTreesTest, AFileThatCanBeNeitherReadNorRemovedPreventsTheStart) {
+TEST_F(SavedTreesTest, ATreeFileThatCanBeNeitherReadNorRemovedPreventsTheStart) {
     const auto disk = files_.crash(1);
     disk->fail_from(disk->calls() + 1);
     EXPECT_FALSE(TreeFile(*disk).load(state_, *store_.engine));
 }
 
-TEST_F(SavedTreesTest, ADamagedFileIsUsedUpToTheDamage) {
+TEST_F(SavedTreesTest, ADamagedTreeFileIsLoadedUpToThePointOfDamage) {
     const Bytes first_save = files_.contents("trees");
     store_.put(0, "changed");
     save();
@@ -193,7 +195,7 @@ TEST_F(SavedTreesTest, ADamagedFileIsUsedUpToTheDamage) {
     }
 }
 
-TEST_F(SavedTreesTest, ADamagedBlockThatMayHoldDirtyMarksIsDiscardedOnlyAfterAllSavedBucketsAreInvalidated) {
+TEST_F(SavedTreesTest, AllSavedLeavesAreInvalidatedBeforeACorruptBlockOfDirtyMarksIsDiscarded) {
     WriteTrackingEngine tracked(*store_.engine, store_.trees->forest, true);
     const BadBlock block{"no such file", 0, {0, 5}, {}};
     for (int attempt = 0; attempt < 2; ++attempt) EXPECT_EQ(tracked.give_up(block).error().code, Code::overloaded);
@@ -218,7 +220,7 @@ TEST_F(SavedTreesTest, TheDirtyMarksOfADroppedTableArePurgedAfterTheNextStart) {
     EXPECT_EQ(count_marks(), 0);
 }
 
-TEST(HashingMethod, DependsOnTheResolversAndTheirCapabilities) {
+TEST(HashingMethod, TheHashingMethodIdChangesWithTheResolversAndTheirCapabilities) {
     EXPECT_NE(hashing_method({{"a", 0}}), hashing_method({{"b", 0}}));
     EXPECT_NE(hashing_method({{"a", 0}}), hashing_method({{"a", 1}}));
     EXPECT_NE(hashing_method({{"a", 0}}), hashing_method({{"a", 0}, {"b", 0}}));

@@ -1,4 +1,4 @@
-// Compaction and repair slow down for clients, and still finish.
+// Tests that compaction and repair slow down while clients are busy, and still finish.
 #include <gtest/gtest.h>
 
 #include "base/forwarding_engine.h"
@@ -59,7 +59,7 @@ protected:
     std::uint64_t served_ = 0;
 };
 
-TEST_F(ThrottledMaintenance, RunsInSmallSlicesAtItsMinimumRateWhileClientsAreSlowedTheMost) {
+TEST_F(ThrottledMaintenance, RunsInSmallSlicesAtItsMinimumRateUnderTheHighestClientLoad) {
     const std::uint64_t bytes = one_second(true);
     EXPECT_EQ(engine_.last_budget, base::BackgroundPace::step_bytes);
     EXPECT_GT(bytes, 6u << 20);
@@ -112,9 +112,9 @@ Duration time_to_repair(std::uint32_t pressure_milli) {
     return took();
 }
 
-TEST(ThrottledRepair, SlowsDownForTheClientsOfThePeerAndStillFinishes) {
+TEST(ThrottledRepair, SlowsDownWhileThePeerIsBusyWithClientsButStillFinishes) {
     const Duration unhindered = time_to_repair(0), throttled = time_to_repair(base::BackgroundPace::pressure_most);
-    // Both times include the 8 s that bring_back() waits. At the minimum rate, 16 MB take longer than that.
+    // Both times include the 8 s that bring_back() waits. At the minimum rate, repairing 16 MB takes more than 8 s.
     EXPECT_GT(throttled.us, (unhindered + seconds(1)).us);
     EXPECT_LT(throttled.us, seconds(20).us);
 }

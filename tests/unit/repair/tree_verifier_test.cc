@@ -1,4 +1,4 @@
-// The background verification finds entries that an engine has lost, and stays within its limits.
+// Tests that the background verification finds entries that an engine has lost, and stays within its limits.
 #include <gtest/gtest.h>
 
 #include "kit/text.h"
@@ -7,7 +7,7 @@
 namespace ashlar::test {
 namespace {
 
-class Verification : public testing::Test {
+class BackgroundVerification : public testing::Test {
 protected:
     static constexpr TableId first_table{1};
 
@@ -54,7 +54,7 @@ protected:
     std::optional<TestCluster> cluster;
 };
 
-TEST_F(Verification, FindsKeysThatTheEngineHasLostAndAntiEntropyRestoresThem) {
+TEST_F(BackgroundVerification, FindsKeysThatTheEngineHasLostAndAntiEntropyRestoresThem) {
     options.limits.verify_interval = seconds(20);
     begin();
     put_keys(300);
@@ -68,7 +68,7 @@ TEST_F(Verification, FindsKeysThatTheEngineHasLostAndAntiEntropyRestoresThem) {
     EXPECT_GT(reported_losses(), 0u);
 }
 
-TEST_F(Verification, FindsLostKeysInEveryTable) {
+TEST_F(BackgroundVerification, FindsLostKeysInEveryTable) {
     options.limits.verify_interval = seconds(15);
     begin();
     std::vector<TableId> tables{first_table};
@@ -90,7 +90,7 @@ TEST_F(Verification, FindsLostKeysInEveryTable) {
         for (int key = 0; key < 20; ++key) EXPECT_TRUE(holds(key, table)) << table.value << ", " << key;
 }
 
-TEST_F(Verification, ReadsAllKeysEvenlyOverTheVerifyInterval) {
+TEST_F(BackgroundVerification, ReadsAllKeysEvenlyOverTheVerifyInterval) {
     options.limits.verify_interval = seconds(20);
     begin();
     put_keys(1000);
@@ -99,7 +99,7 @@ TEST_F(Verification, ReadsAllKeysEvenlyOverTheVerifyInterval) {
     EXPECT_NEAR(static_cast<double>(growth("verified_keys", seconds(20))), 1000, 60);
 }
 
-TEST_F(Verification, StaysWithinItsLimitOfBytesPerSecond) {
+TEST_F(BackgroundVerification, StaysWithinItsLimitOfBytesPerSecond) {
     constexpr std::int64_t budget = 200'000;
     options.limits.verify_interval = seconds(1);
     options.limits.verify_bytes_per_second = budget;
@@ -111,7 +111,7 @@ TEST_F(Verification, StaysWithinItsLimitOfBytesPerSecond) {
     EXPECT_GT(bytes, 15 * budget);
 }
 
-TEST_F(Verification, RunsOnlyWithinTheRepairWindow) {
+TEST_F(BackgroundVerification, RunsOnlyWithinTheRepairWindow) {
     options.limits.verify_interval = seconds(2);
     options.limits.repair_window = port::DayWindow{22 * 60, 23 * 60};
     begin();
@@ -128,7 +128,7 @@ TEST_F(Verification, RunsOnlyWithinTheRepairWindow) {
 
 /// After a restart, an engine may purge tombstones under a cutoff from before the restart, although the Merkle trees
 /// still count them. That must not be reported as a loss.
-TEST_F(Verification, ReportsNoLossForExpiredOrPurgedKeys) {
+TEST_F(BackgroundVerification, ReportsNoLossForExpiredOrPurgedKeys) {
     options.limits.verify_interval = seconds(10);
     begin();
     put_keys(40);

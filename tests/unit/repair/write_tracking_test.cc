@@ -1,4 +1,4 @@
-// How writes reach the Merkle trees, and what happens when they cannot be tracked.
+// Tests how writes update the Merkle trees, and what happens when they cannot be tracked key by key.
 #include <gtest/gtest.h>
 
 #include "hashed_store.h"
@@ -15,7 +15,7 @@ void fill_and_hash(HashedStore& store, View value = "value") {
     store.expect_true(whole_circle);
 }
 
-TEST(WriteTracking, PendingWritesAreAppliedToTheTreeWhenTheBatchIsFullOrOld) {
+TEST(WriteTracking, PendingWritesAreAppliedToTheMerkleTreeWhenTheirBatchIsFullOrOld) {
     HashedStore store;
     fill_and_hash(store);
     store.put(0, "changed");
@@ -34,7 +34,7 @@ TEST(WriteTracking, PendingWritesAreAppliedToTheTreeWhenTheBatchIsFullOrOld) {
     EXPECT_EQ(store.expect_true(whole_circle), 0);
 }
 
-TEST(WriteTracking, AWriteBeyondTheKeyLimitOfABatchMakesOnlyItsBucketStale) {
+TEST(WriteTracking, AWriteBeyondTheKeyLimitOfABatchInvalidatesOnlyItsOwnMerkleLeaf) {
     HashedStore store(StoreOptions{.waiting_most = 3});
     fill_and_hash(store);
     for (Token token = 0; token < 3; ++token) store.put(token << 60, "tracked");
@@ -44,7 +44,7 @@ TEST(WriteTracking, AWriteBeyondTheKeyLimitOfABatchMakesOnlyItsBucketStale) {
     EXPECT_EQ(store.expect_true(upper_half), 1);
 }
 
-TEST(WriteTracking, AWriteBeyondTheByteLimitOfABatchMakesOnlyItsBucketStale) {
+TEST(WriteTracking, AWriteBeyondTheByteLimitOfABatchInvalidatesOnlyItsOwnMerkleLeaf) {
     HashedStore store;
     fill_and_hash(store);
     const Bytes entry = store.held({0, summed_table, HashedStore::key_at(0)});
@@ -56,7 +56,7 @@ TEST(WriteTracking, AWriteBeyondTheByteLimitOfABatchMakesOnlyItsBucketStale) {
     EXPECT_EQ(store.expect_true(upper_half), 1);
 }
 
-TEST(WriteTracking, AWriteThatOverflowsTheBatchDuringAScanKeepsItsBucketStale) {
+TEST(WriteTracking, ALeafIsScannedAgainIfAWriteOverflowedTheBatchDuringItsFirstScan) {
     HashedStore store(StoreOptions{.full = 100, .waiting_most = 1});
     store.trees->meanwhile = [&store] {
         store.put(1, "tracked");
@@ -84,7 +84,7 @@ TEST(WriteTracking, WritesBetweenTheStepsOfAThrottledScanNeedNoSecondScan) {
     EXPECT_EQ(store.expect_true(whole_circle), 0);
 }
 
-TEST(WriteTracking, AFailedReadOfAWrittenKeyMakesItsBucketStale) {
+TEST(WriteTracking, AFailedLookupOfAWrittenKeyInvalidatesItsMerkleLeaf) {
     HashedStore store(
         StoreOptions{.engine = "lsm", .settings = {{"memtable_bytes", "64KiB"}, {"block_cache_bytes", "0"}}});
     fill_and_hash(store, Bytes(1000, 'v'));
@@ -97,7 +97,7 @@ TEST(WriteTracking, AFailedReadOfAWrittenKeyMakesItsBucketStale) {
     EXPECT_EQ(store.expect_true(lower_half), 1);
 }
 
-TEST(WriteTracking, SeveralThreadsShareABatchOnlyWhileLookupsAreSlow) {
+TEST(WriteTracking, ABatchIsLookedUpOnSeveralThreadsOnlyWhileLookupsAreSlow) {
     HashedStore store;
     fill_and_hash(store);
     const auto works_for_a_batch = [&store] {
@@ -116,7 +116,7 @@ TEST(WriteTracking, SeveralThreadsShareABatchOnlyWhileLookupsAreSlow) {
     EXPECT_EQ(store.expect_true(whole_circle), 0);
 }
 
-TEST(WriteTracking, ABucketWithPendingWritesIsScannedAgainAfterARestart) {
+TEST(WriteTracking, ALeafWithPendingWritesIsScannedAgainAfterARestart) {
     HashedStore store;
     fill_and_hash(store);
     store.put(upper_half.first, "tracked");
@@ -127,7 +127,7 @@ TEST(WriteTracking, ABucketWithPendingWritesIsScannedAgainAfterARestart) {
     EXPECT_EQ(store.expect_true(lower_half), 1);
 }
 
-TEST(WriteTracking, ARestoredBucketIsScannedWhenItsFirstValueExpires) {
+TEST(WriteTracking, ALeafLoadedFromDiskIsScannedAgainWhenItsFirstValueExpires) {
     HashedStore store;
     store.put(1, "short", WallTime{2'000});
     fill_and_hash(store);
@@ -152,7 +152,7 @@ TEST(WriteTracking, ABulkLoadIsNotTrackedKeyByKey) {
     EXPECT_EQ(store.expect_true(whole_circle), 0);
 }
 
-TEST(WriteTracking, ABucketIsSplitWhenAPeerRequestsTheHashOfAPartOfIt) {
+TEST(WriteTracking, ALeafIsSplitWhenAPeerRequestsTheHashOfPartOfItsRange) {
     HashedStore store(1000);
     fill_and_hash(store);
     ASSERT_EQ(store.trees->forest.buckets(), 1u);
@@ -164,7 +164,7 @@ TEST(WriteTracking, ABucketIsSplitWhenAPeerRequestsTheHashOfAPartOfIt) {
     EXPECT_EQ(store.expect_true(quarter), 0);
 }
 
-TEST(WriteTracking, HashesAreCachedEvenIfTheConfiguredBucketSizeExceedsOneScan) {
+TEST(WriteTracking, HashesAreCachedEvenIfTheConfiguredLeafSizeIsTooLargeForOneScan) {
     HashedStore store(2'000'000);
     for (std::size_t i = 0; i < RangeHashes::tokens_max + 1; ++i) store.put(kit::hash64(kit::text(i)), "v");
     store.expect_true(whole_circle);
@@ -173,7 +173,7 @@ TEST(WriteTracking, HashesAreCachedEvenIfTheConfiguredBucketSizeExceedsOneScan) 
 }
 
 /// In this test, the engine purges a tombstone without the Merkle tree's knowledge.
-TEST(WriteTracking, APerTokenHashRequestCorrectsTheTreeAfterAnUntrackedPurge) {
+TEST(WriteTracking, AHashRequestPerTokenCorrectsTheMerkleTreeAfterAPurgeThatItMissed) {
     for (const TokenRange& range : {whole_circle, lower_half}) {
         HashedStore store(100);
         store.put(1, "value");
@@ -203,7 +203,7 @@ TEST(WriteTracking, ALargeKeyGroupIsScannedAgainWhenEnoughOfItsKeysHaveExpired) 
     EXPECT_EQ(store.expect_true(whole_circle), 1);
 }
 
-TEST(WriteTracking, TheMemoryEnginePurgesTombstonesAlthoughWriteTrackingAlwaysHoldsASnapshot) {
+TEST(WriteTracking, TheMemoryEnginePurgesTombstonesEvenIfASnapshotIsAlwaysOpen) {
     HashedStore store;
     fill_and_hash(store);
     const Bytes name = HashedStore::key_at(0);

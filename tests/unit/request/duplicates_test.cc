@@ -40,7 +40,7 @@ std::size_t records_at(TestCluster& cluster, std::uint32_t node) {
     return tables::RequestRecords(stored_at(cluster, node)).size();
 }
 
-TEST(RepeatedWrite, DoesNotComeBackAfterItWasRemovedOrReplaced) {
+TEST(WriteAppliedTwice, DoesNotComeBackAfterItWasRemovedOrReplaced) {
     for (const char* resolver : {"dotted_version_vector", "crdt", "last_write_wins"}) {
         for (const View next : {"", "newer"}) {
             SCOPED_TRACE(kit::text(resolver, ", then '", next, "'"));
@@ -57,8 +57,8 @@ TEST(RepeatedWrite, DoesNotComeBackAfterItWasRemovedOrReplaced) {
     }
 }
 
-TEST(RepeatedWrite, SurvivesAWriteByAClientThatNeverReadIt) {
-    // Reads hide one of the two duplicates. Write through both nodes, to cover the one whose duplicate is hidden.
+TEST(WriteAppliedTwice, IsKeptAsASiblingOfAWriteByAClientThatNeverReadIt) {
+    // Reads return only one of the two copies. Run the test through both nodes, so that it covers the hidden copy too.
     for (const std::uint32_t node : {1u, 2u}) {
         TestCluster cluster(3);
         make_twice(cluster);
@@ -73,7 +73,7 @@ TEST(RepeatedWrite, SurvivesAWriteByAClientThatNeverReadIt) {
     }
 }
 
-TEST(RepeatedWrite, DoesNotComeBackOnABusyKeyAfterALongNetworkPartition) {
+TEST(WriteAppliedTwice, DoesNotReappearAfterManyOverwritesDuringALongNetworkPartition) {
     TestCluster cluster(3);
     make_twice(cluster);
     // Creates three more duplicates at the partitioned node, before it has marked the others as down.
@@ -92,7 +92,7 @@ TEST(RepeatedWrite, DoesNotComeBackOnABusyKeyAfterALongNetworkPartition) {
     EXPECT_EQ(cluster.get(1, "key", all).value(), "newer");
 }
 
-TEST(RepeatedWrite, LeavesNothingBehindOnceTheKeysTombstoneIsPurged) {
+TEST(WriteAppliedTwice, LeavesNothingBehindOnceTheKeysTombstoneIsPurged) {
     ClusterOptions options;
     options.limits.tombstone_grace = seconds(20);
     TestCluster cluster(options);
@@ -109,7 +109,7 @@ TEST(RepeatedWrite, LeavesNothingBehindOnceTheKeysTombstoneIsPurged) {
     }
 }
 
-TEST(RepeatedWrite, IsRecognisedAfterARestartEvenIfItWasReplaced) {
+TEST(WriteAppliedTwice, ARetryIsRecognisedAfterARestartEvenIfItsValueWasOverwritten) {
     const Bytes none;
     for (const port::Request& request :
          {TestNode::put_request("key", "mine"), overwriting("mine"),
@@ -126,7 +126,7 @@ TEST(RepeatedWrite, IsRecognisedAfterARestartEvenIfItWasReplaced) {
     }
 }
 
-TEST(RepeatedWrite, ARetriedOverwriteDoesNotReplaceItsOwnFirstAttempt) {
+TEST(WriteAppliedTwice, ARetriedOverwriteDoesNotReplaceItsOwnFirstAttempt) {
     TestCluster cluster(3);
     cluster.hold_back("push_hint");
     cluster.hold_back_comparisons();
@@ -138,7 +138,7 @@ TEST(RepeatedWrite, ARetriedOverwriteDoesNotReplaceItsOwnFirstAttempt) {
     EXPECT_EQ(cluster.get(3, "key", all).value(), "(2 siblings)");
 }
 
-TEST(RequestRecordsOfAKey, AreDroppedAFewMinutesAfterAllReplicasWereInSync) {
+TEST(StoredRequestIds, AreDroppedAFewMinutesAfterAllReplicasWereInSync) {
     TestCluster cluster(3);
     for (std::uint32_t number = 1; number <= 5; ++number) ASSERT_TRUE(replace_at(cluster, 1, "value", number));
     EXPECT_EQ(records_at(cluster, 2), 5u);
@@ -147,7 +147,7 @@ TEST(RequestRecordsOfAKey, AreDroppedAFewMinutesAfterAllReplicasWereInSync) {
     EXPECT_EQ(records_at(cluster, 2), 1u);
 }
 
-TEST(RequestRecordsOfAKey, AreNotWrittenForGeneratedRequestIdsOrOnASingleNode) {
+TEST(StoredRequestIds, AreNotWrittenIfANodeGeneratedTheIdOrTheClusterHasOnlyOneNode) {
     TestCluster forwarding(4);
     ASSERT_TRUE(forwarding.put(4, "key", "value", all).ok());
     EXPECT_TRUE(kit::is_entry(stored_at(forwarding, 1))) << "a node drew the id";
@@ -157,7 +157,7 @@ TEST(RequestRecordsOfAKey, AreNotWrittenForGeneratedRequestIdsOrOnASingleNode) {
     EXPECT_FALSE(alone.at(1).ledger->state().keeps_request_records);
 }
 
-TEST(RequestRecordsOfAKey, AreNotWrittenWhileAMemberCouldNotReadThem) {
+TEST(StoredRequestIds, AreNotWrittenWhileAMemberRunsAReleaseThatCannotReadThem) {
     ClusterOptions options;
     options.older = {3};
     TestCluster cluster(options);
@@ -168,7 +168,7 @@ TEST(RequestRecordsOfAKey, AreNotWrittenWhileAMemberCouldNotReadThem) {
     }
 }
 
-TEST(RequestRecordsOfAKey, PreventANodeThatCannotReadThemFromJoining) {
+TEST(StoredRequestIds, ANodeWhoseReleaseCannotReadThemMayNotJoin) {
     for (const bool is_older : {false, true}) {
         ClusterOptions options;
         if (is_older) options.older = {4};

@@ -11,7 +11,7 @@ namespace {
 
 constexpr TableId greedy{1}, modest{2};
 
-TEST(FairSlots, BusyTablesConvergeOnEqualSharesAndLeaveRoomForABatch) {
+TEST(FairSlots, BusyTablesConvergeOnEqualSharesOfTheSlotsAndLeaveSomeForAThirdTable) {
     constexpr std::size_t limit = 10'000;
     base::FairSlots slots;
     std::deque<TableId> in_flight;
@@ -35,7 +35,7 @@ TEST(FairSlots, BusyTablesConvergeOnEqualSharesAndLeaveRoomForABatch) {
     EXPECT_TRUE(slots.admits(TableId{3}, 500, in_flight.size(), limit));
 }
 
-TEST(SharedBudget, OnlyTablesThatUseLittleMayExceedTheBudgetAndByAtMostAQuarter) {
+TEST(SharedBudget, OnlyATableWithLowUsageMayExceedTheBudgetAndOnlyByAQuarter) {
     base::Budget budget(64);
     const base::Budget::Share all = budget.take(greedy, 64);
     EXPECT_FALSE(budget.take(greedy, 1).given());

@@ -1,4 +1,4 @@
-// Which part of a key determines its token in a grouped table, and which keys and tokens a scan reads.
+// Tests which part of a key determines its token in a table with key groups, and which keys and tokens a scan reads.
 #include "request/scan/key_window.h"
 
 #include <gtest/gtest.h>
@@ -49,7 +49,7 @@ TEST(KeyGroups, EverySeparatorSurvivesFormattingAndParsingAndInvalidTextIsReject
         EXPECT_FALSE(ring::separator_of(none)) << none;
 }
 
-TEST(KeyWindow, AScanWithinOneKeyGroupReadsOnlyThatGroupsToken) {
+TEST(ScanKeyRange, AScanWithinOneKeyGroupReadsOnlyThatGroupsToken) {
     const TokenRange ann{kit::hash64("ann"), kit::hash64("ann")};
     for (const KeyWindow& keys : {in_groups("ann/"), in_groups("ann/2026-"), in_groups("", "ann/a", "ann/b"),
                                   in_groups("ann/", "a", "b"), in_groups("", "ann/a", "ann0")}) {
@@ -58,7 +58,7 @@ TEST(KeyWindow, AScanWithinOneKeyGroupReadsOnlyThatGroupsToken) {
     }
 }
 
-TEST(KeyWindow, AScanThatMaySpanSeveralKeyGroupsReadsTheWholeTable) {
+TEST(ScanKeyRange, AScanThatMaySpanSeveralKeyGroupsReadsTheWholeTable) {
     for (const KeyWindow& keys : {in_groups(""), in_groups("ann"), in_groups("/ann/"), in_groups("", "ann/a"),
                                   in_groups("", "ann/a", "ann1"), in_groups("", "", "ann/b")}) {
         EXPECT_FALSE(keys.is_list) << keys.low;
@@ -68,7 +68,7 @@ TEST(KeyWindow, AScanThatMaySpanSeveralKeyGroupsReadsTheWholeTable) {
     EXPECT_FALSE(in_groups("ann").holds("ano"));
 }
 
-TEST(KeyWindow, WithAnOrderedPartitionerAScanReadsOnlyTheTokensBetweenItsBounds) {
+TEST(ScanKeyRange, WithAnOrderedPartitionerAScanReadsOnlyTheTokensBetweenItsBounds) {
     EXPECT_EQ(in_order("cart:").tokens, (TokenRange{'c', 'c'}));
     EXPECT_EQ(in_order("", "c", "f").tokens, (TokenRange{'c', 'f'}));
     EXPECT_EQ(in_order("", "", "f").tokens, (TokenRange{0, 'f'}));
@@ -77,14 +77,14 @@ TEST(KeyWindow, WithAnOrderedPartitionerAScanReadsOnlyTheTokensBetweenItsBounds)
     EXPECT_FALSE(in_order("").is_list);
 }
 
-TEST(KeyWindow, AnEmptyKeyRangeReadsOneTokenAndMatchesNoKey) {
+TEST(ScanKeyRange, AnEmptyKeyRangeReadsOneTokenAndMatchesNoKey) {
     for (const KeyWindow& keys : {in_groups("", "b", "a"), in_groups("ann/", "bob/"), in_order("", "c", "c")}) {
         EXPECT_EQ(keys.tokens.first, keys.tokens.last);
         EXPECT_FALSE(keys.holds(keys.low));
     }
 }
 
-TEST(KeyWindow, APagePositionOutsideTheKeyRangeIsMovedToTheNearestBound) {
+TEST(ScanKeyRange, APagePositionOutsideTheKeyRangeIsMovedToTheNearestBound) {
     const KeyWindow keys = in_order("", "c\0"sv, "f");
     const auto place = [&keys](bool reverse, Token token, Bytes key) {
         const Page page = keys.within(Page{{}, reverse, token, std::move(key)});

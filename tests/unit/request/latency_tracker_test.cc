@@ -1,4 +1,4 @@
-// The replica latencies that a node tracks for each table.
+// Tests the replica latencies that a node tracks for each table.
 #include "request/coordinator/latency_tracker.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Listings of a key group through a coordinator: which keys they return, and what the replicas are asked for.
+// Tests listing a key group through a coordinator: which keys are returned, and what the replicas are asked for.
 #include <gtest/gtest.h>
 
 #include "kit/text.h"
@@ -84,7 +84,7 @@ TEST_F(Listing, AListThatExactlyFillsItsPageHasNoNextPage) {
     EXPECT_TRUE(cluster.call(1, request).has_page);
 }
 
-TEST_F(Listing, OneReplicaSendsTheEntriesAndTheOthersTheirHash) {
+TEST_F(Listing, OneReplicaSendsTheEntriesAndTheOthersSendOnlyAHash) {
     port::Request request = list("ann/");
     request.consistency = all;
     EXPECT_EQ(keys(request), of_ann);
@@ -120,7 +120,7 @@ TEST_F(Listing, AReplicaWhoseHashDiffersIsAskedForItsEntries) {
     EXPECT_EQ(lines, 6u);
 }
 
-TEST_F(Listing, AListSucceedsIfTheReplicaThatWasToSendTheEntriesFails) {
+TEST_F(Listing, AListSucceedsIfTheReplicaChosenToSendTheEntriesFails) {
     cluster.silence(4, 1);
     EXPECT_EQ(keys(list("ann/"), 4), of_ann);
     cluster.at(1).engine->fail_reads = fail(Code::corrupt, "a block's checksum does not hold");
@@ -135,7 +135,7 @@ TEST_F(Listing, TheKeyRangeIsEnforcedEvenIfAnOlderReplicaIgnoresItsEnd) {
     EXPECT_EQ(keys(list("ann/", "ann/1", "ann/3", true), 1), (Keys{"ann/2", "ann/1"}));
 }
 
-TEST_F(Listing, TheSameGroupOfAnotherTableIsNotListed) {
+TEST_F(Listing, AKeyGroupWithTheSameNameInAnotherTableIsNotListed) {
     port::CreateTable orders = new_table("orders");
     orders.table.group_by = "0x2f";
     const port::Ticket made = cluster.at(1).ask({orders});
@@ -154,7 +154,7 @@ TEST_F(Listing, KeyExplainFindsAKeyAtTheTokenOfItsGroup) {
     EXPECT_EQ(cluster.explain(4, "ann/3").joined.versions.size(), 1u);
 }
 
-TEST(Grouping, NeedsAOneByteSeparatorAndMembersThatSupportIt) {
+TEST(GroupBySetting, IsRejectedIfTheSeparatorIsNotOneByteOrAMemberRunsAnOlderRelease) {
     ClusterOptions cast;
     cast.older = {3};
     TestCluster cluster(cast);

@@ -1,4 +1,4 @@
-// Table quotas and deletion protection on nodes that exchange their messages in memory.
+// Tests table quotas and deletion protection on nodes that exchange their messages in memory.
 #include <gtest/gtest.h>
 
 #include "kit/setting_text.h"
@@ -9,7 +9,7 @@ namespace ashlar::test {
 namespace {
 
 const Bytes filler(931, 'v');
-/// The bytes that one key counts towards the quota: five for its name, the filler, and the overhead per value.
+/// The bytes that each test key counts towards the quota: its 5-byte name, the value `filler`, and a fixed overhead.
 constexpr std::uint64_t each_key = 1000;
 
 Bytes numbered(int number) {
@@ -66,7 +66,7 @@ ClusterOptions five_nodes(std::string resolver = "dotted_version_vector") {
 
 class QuotaOfEachResolver : public testing::TestWithParam<const char*> {};
 
-TEST_P(QuotaOfEachResolver, RejectsGrowthOnEveryNodeUntilKeysAreRemoved) {
+TEST_P(QuotaOfEachResolver, AFullTableRejectsGrowingWritesOnEveryNodeUntilKeysAreRemoved) {
     TestCluster cluster(five_nodes(GetParam()));
     fill(cluster);
     for (std::uint32_t node = 1; node <= 5; ++node) {
@@ -104,7 +104,7 @@ TEST(Quota, ExpiredValuesFreeTheQuotaAndAFullTableStillAllowsExtendingATtl) {
     EXPECT_TRUE(cluster.put(3, "new", "").ok());
 }
 
-TEST(Quota, RaisingOrRemovingItTakesEffectAtOnce) {
+TEST(Quota, RaisingOrRemovingTheQuotaTakesEffectAtOnce) {
     TestCluster cluster(3);
     fill(cluster);
     set_quota(cluster, 10 * each_key + 1);
@@ -119,7 +119,7 @@ TEST(Quota, RaisingOrRemovingItTakesEffectAtOnce) {
     EXPECT_EQ(cluster.said("usage_report"), reports);
 }
 
-TEST(Quota, ABatchReportsEachRejectedItemAndARetryOfAnAppliedWriteSucceeds) {
+TEST(Quota, AFullTableRejectsBatchItemsIndividuallyAndAcceptsARetryOfAnAppliedWrite) {
     TestCluster cluster(3);
     port::Request early = TestNode::put_request("early", "v");
     early.request.bytes[0] = 7;
@@ -151,7 +151,7 @@ TEST(Quota, AFullSerialTableIncrementsExistingCountersButCreatesNoNewOnes) {
     EXPECT_TRUE(is_over_quota(increment("new")));
 }
 
-TEST(Quota, AFullTableAcceptsHintsAndItsUsageIsMeasuredWhileTheAggregatingNodeIsDown) {
+TEST(Quota, UsageIsMeasuredWhileTheAggregatingNodeIsDownAndHintsIgnoreTheQuota) {
     TestCluster cluster(3);
     set_quota(cluster, 10 * each_key);
     cluster.lose({1});
@@ -165,7 +165,7 @@ TEST(Quota, AFullTableAcceptsHintsAndItsUsageIsMeasuredWhileTheAggregatingNodeIs
     EXPECT_EQ(usage_at(cluster, 1), 10 * each_key);
 }
 
-TEST(Quota, ANodeWithAnEmptyDiskIsRebuiltAndDoesNotLowerTheUsage) {
+TEST(Quota, ReportedUsageDoesNotDropWhileANodeWithAnEmptyDiskIsRebuilt) {
     TestCluster cluster(3);
     fill(cluster);
     const std::uint32_t empty = cluster.come_home_empty(3);
@@ -201,7 +201,7 @@ TEST(Quota, UsageIsKeptUpToDateWithoutScanningTheTableAgain) {
     EXPECT_EQ(node.node->table_usage().of(TableId{1}), 4999 * each_key);
 }
 
-TEST(UsageExchange, UsageReachesEveryNodeOfATwoLevelTreeWithTwoMessagesPerNodeAndSecond) {
+TEST(UsageExchange, EveryNodeLearnsATablesUsageAtACostOfTwoMessagesPerNodePerSecond) {
     constexpr std::uint32_t nodes = server::children_most + 4;
     ClusterOptions options = five_nodes();
     options.nodes = nodes;

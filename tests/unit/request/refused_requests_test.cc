@@ -11,12 +11,12 @@ namespace {
 
 using Levels = std::vector<Level>;
 
-TEST(Reach, NothingIsRefusedWhileAllNodesAreUp) {
+TEST(LevelAvailability, NothingIsRefusedWhileAllNodesAreUp) {
     TestCluster cluster(3);
     EXPECT_EQ(cluster.at(1).refused(), server::RefusedRequests{});
 }
 
-TEST(Reach, TheLevelsAndTablesThatFailWithNodesDownAreListed) {
+TEST(LevelAvailability, TheLevelsAndTablesThatFailWithNodesDownAreListed) {
     TestCluster cluster(3);
     cluster.lose({3});
     server::RefusedRequests refused = cluster.at(1).refused();
@@ -33,7 +33,7 @@ TEST(Reach, TheLevelsAndTablesThatFailWithNodesDownAreListed) {
     EXPECT_TRUE(cluster.put(1, "key", "value", one).ok());
 }
 
-TEST(Reach, FallbackNodesCountForWritesButNotForReads) {
+TEST(LevelAvailability, FallbackNodesCountForWritesButNotForReads) {
     TestCluster cluster(5);
     cluster.lose({2, 3});
     const server::RefusedRequests refused = cluster.at(1).refused();
@@ -41,7 +41,7 @@ TEST(Reach, FallbackNodesCountForWritesButNotForReads) {
     EXPECT_EQ(refused.reads, (Levels{Level::quorum, Level::all}));
 }
 
-TEST(Reach, ANodeThatIsRebuildingDoesNotCountForReads) {
+TEST(LevelAvailability, ANodeThatIsRebuildingDoesNotCountForReads) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
@@ -55,7 +55,7 @@ TEST(Reach, ANodeThatIsRebuildingDoesNotCountForReads) {
     EXPECT_FALSE(cluster.get(1, "key", all).ok());
 }
 
-TEST(Reach, ANodeWithAFullDiskDoesNotCountForWrites) {
+TEST(LevelAvailability, ANodeWithAFullDiskDoesNotCountForWrites) {
     TestCluster cluster(3);
     for (std::uint32_t node : {2u, 3u}) cluster.at(node).engine->refuse_writes = fail(Code::no_space, "full");
     cluster.run(seconds(4));
@@ -97,7 +97,7 @@ struct SomeDown final : tables::Health {
     std::set<std::uint64_t> down;
 };
 
-TEST(Reach, NothingIsRefusedWhileAllPartitionsMoveToOtherNodes) {
+TEST(LevelAvailability, NothingIsRefusedWhileAllPartitionsMoveToOtherNodes) {
     const FirstMembers replicator;
     for (const port::MoveStage stage : {port::MoveStage::stable, port::MoveStage::joint, port::MoveStage::switched}) {
         tables::Catalogue catalogue = moving(replicator, stage);
@@ -105,7 +105,7 @@ TEST(Reach, NothingIsRefusedWhileAllPartitionsMoveToOtherNodes) {
     }
 }
 
-TEST(Reach, WhileAPartitionMovesWritesNeedOldAndNewReplicasButReadsOnlyOneSet) {
+TEST(LevelAvailability, WhileAPartitionMovesWritesNeedOldAndNewReplicasButReadsOnlyOneSet) {
     const FirstMembers replicator;
     SomeDown former, next;
     former.down = {2, 3};

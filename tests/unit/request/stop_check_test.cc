@@ -46,7 +46,7 @@ TEST(StopCheck, AMemberThatDoesNotRespondDoesNotCountTowardsTheRemainingQuorum) 
     EXPECT_NE(stop_reasons(cluster, 1, {2}).find("node 3 did not respond"), std::string::npos);
 }
 
-TEST(StopCheck, AMajorityMustRemainEvenIfTheTableNeedsOnlyOneReplica) {
+TEST(StopCheck, AMajorityOfNodesMustRemainEvenIfTheTableUsesConsistencyLevelOne) {
     TestCluster cluster(3);
     set_default_levels(cluster, "one");
     EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
@@ -63,7 +63,7 @@ TEST(StopCheck, ALocalQuorumMustHoldInEveryDataCentre) {
     EXPECT_NE(stop_reasons(cluster, 1, {4, 5}).find("2 of 3 replicas in dc2"), std::string::npos);
 }
 
-TEST(StopCheck, ADataCentreThatIsDownDoesNotMatterToTablesWithLocalLevelsInAnother) {
+TEST(StopCheck, ADownDataCentreDoesNotPreventAStopInAnotherIfTablesUseLocalQuorum) {
     TestCluster cluster(ClusterOptions{.nodes = 3, .datacentres = 2});
     set_default_levels(cluster, "local_quorum");
     cluster.lose({4, 5, 6});
@@ -77,7 +77,7 @@ TEST(StopCheck, ADataCentreThatIsDownDoesNotMatterToTablesWithLocalLevelsInAnoth
     EXPECT_NE(stop_reasons(cluster, 1, {2, 3}).find("2 of 3 replicas in dc1"), std::string::npos);
 }
 
-TEST(StopCheck, AMemberCountsOnlyAfterItsDiskHasCompletedASync) {
+TEST(StopCheck, AMemberWhoseDiskCompletesNoSyncDoesNotCountTowardsTheRemainingQuorum) {
     TestCluster cluster(3);
     cluster.at(3).modules->stop_check->test_disk_with([](Instant) { return false; });
     for (const std::uint32_t asked : {1u, 3u})
@@ -90,7 +90,7 @@ TEST(StopCheck, AMemberCountsOnlyAfterItsDiskHasCompletedASync) {
     EXPECT_EQ(stop_reasons(cluster, 1, {2}), "") << "a slow disk still counts";
 }
 
-TEST(StopCheck, ATemporaryReasonAgainstAStopIsReportedAlongsideAPermanentOne) {
+TEST(StopCheck, ReportsTemporaryReasonsNotToStopEvenIfAPermanentReasonExists) {
     TestCluster cluster(3);
     set_default_levels(cluster, "all");
     EXPECT_EQ(kit::joined(stop_report(cluster, 1, {2}).passing_reasons), "");
@@ -103,7 +103,7 @@ TEST(StopCheck, ATemporaryReasonAgainstAStopIsReportedAlongsideAPermanentOne) {
         "table default would have no quorum: some keys need 2 of 3 replicas, but only 1 would remain (node 3 is down)");
 }
 
-TEST(StopCheck, UndeliveredHintsPreventStoppingTheirHolderOrAnotherReplica) {
+TEST(StopCheck, UndeliveredHintsPreventStoppingTheNodeThatStoresThemOrAnotherReplica) {
     TestCluster cluster(4);
     cluster.lose({3});
     cluster.run(seconds(4));
@@ -120,7 +120,7 @@ TEST(StopCheck, UndeliveredHintsPreventStoppingTheirHolderOrAnotherReplica) {
     EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
 }
 
-TEST(StopCheck, AMemberOfAnEarlierReleaseCountsOnlyIfItWasRecentlyHeardInGossip) {
+TEST(StopCheck, AMemberOfAnOlderReleaseCountsTowardsTheQuorumOnlyIfItGossipedRecently) {
     TestCluster cluster(ClusterOptions{.older = {3}});
     const server::StopReport report = stop_report(cluster, 1, {2});
     EXPECT_EQ(kit::joined(report.reasons), "");

@@ -33,7 +33,7 @@ std::int64_t touches(TestCluster& cluster, std::uint32_t node, const char* name 
     return cluster.at(node).host->meter().value(name);
 }
 
-TEST(Touching, ExtendsTheTtlWithAMarginAndWritesOnlyIfTheRemainingTtlIsTooShort) {
+TEST(TtlExtension, ExtendsTheTtlWithAMarginAndWritesOnlyIfTheRemainingTtlIsTooShort) {
     for (const char* resolver : {"dotted_version_vector", "last_write_wins"}) {
         TestCluster cluster(ClusterOptions{4, 3, resolver});
         ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
@@ -54,7 +54,7 @@ TEST(Touching, ExtendsTheTtlWithAMarginAndWritesOnlyIfTheRemainingTtlIsTooShort)
     }
 }
 
-TEST(Touching, ExtendsAllSiblingsExceptThoseWithoutATtl) {
+TEST(TtlExtension, ExtendsAllSiblingsExceptThoseWithoutATtl) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("first", seconds(10))).ok());
     ASSERT_TRUE(cluster.call(2, expiring("second", seconds(20))).ok());
@@ -66,7 +66,7 @@ TEST(Touching, ExtendsAllSiblingsExceptThoseWithoutATtl) {
     EXPECT_EQ(touched.item.versions[2].expires.us, 0);
 }
 
-TEST(Touching, DoesNotUndoAConcurrentRemove) {
+TEST(TtlExtension, DoesNotUndoAConcurrentRemove) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
     const Answer read = cluster.get(2, "session");
@@ -83,7 +83,7 @@ TEST(Touching, DoesNotUndoAConcurrentRemove) {
     for (const std::uint32_t owner : {1u, 2u, 3u}) EXPECT_EQ(cluster.get(owner, "session", one).value(), "(none)");
 }
 
-TEST(Touching, AReplicaThatWasDownGetsTheLaterExpiry) {
+TEST(TtlExtension, AReplicaThatWasDownGetsTheLaterExpiry) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
     cluster.lose({3});
@@ -94,7 +94,7 @@ TEST(Touching, AReplicaThatWasDownGetsTheLaterExpiry) {
     EXPECT_EQ(cluster.get(3, "session", one).value(), "ann");
 }
 
-TEST(Touching, ReturnsTheValueWithItsOldExpiryIfTooFewReplicasCanStoreTheNewOne) {
+TEST(TtlExtension, ReturnsTheValueWithItsOldExpiryIfTooFewReplicasCanStoreTheExtension) {
     for (const bool is_noticed : {true, false}) {
         TestCluster cluster(3);
         ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(60))).ok());
@@ -108,7 +108,7 @@ TEST(Touching, ReturnsTheValueWithItsOldExpiryIfTooFewReplicasCanStoreTheNewOne)
     }
 }
 
-TEST(Touching, AnExpiryThatOnlyOneReplicaHasIsWrittenToTheOthers) {
+TEST(TtlExtension, AnExtensionThatReachedOnlyOneReplicaIsCopiedToTheOthersByTheNextTouch) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     cluster.hold_back("push_hint");
@@ -123,7 +123,7 @@ TEST(Touching, AnExpiryThatOnlyOneReplicaHasIsWrittenToTheOthers) {
     EXPECT_EQ(left_at(cluster, 3), left);
 }
 
-TEST(Touching, SucceedsThroughTheOtherReplicasIfTheCoordinatorsDiskIsFull) {
+TEST(TtlExtension, SucceedsThroughTheOtherReplicasIfTheCoordinatorsDiskIsFull) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
     cluster.at(1).engine->refuse_writes = fail(Code::no_space, "the disk is full");
@@ -134,14 +134,14 @@ TEST(Touching, SucceedsThroughTheOtherReplicasIfTheCoordinatorsDiskIsFull) {
     EXPECT_EQ(touches(cluster, 1, "touches_missed"), 1);
 }
 
-TEST(Touching, WorksOnASingleNode) {
+TEST(TtlExtension, WorksOnASingleNode) {
     TestCluster cluster(1, 1);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
     EXPECT_EQ(left_s(cluster, cluster.call(1, touching())), 125);
     EXPECT_EQ(left_at(cluster, 1), 125);
 }
 
-TEST(Touching, ExtendsNothingWhileAMemberRunsAnOlderRelease) {
+TEST(TtlExtension, ExtendsNothingWhileAMemberRunsAnOlderRelease) {
     ClusterOptions cast{4};
     cast.older = {4};
     TestCluster cluster(cast);
@@ -150,7 +150,7 @@ TEST(Touching, ExtendsNothingWhileAMemberRunsAnOlderRelease) {
     EXPECT_EQ(touches(cluster, 1, "touches_missed"), 1);
 }
 
-TEST(Touching, ExtendsNothingInAReadOnlyTable) {
+TEST(TtlExtension, ExtendsNothingInAReadOnlyTable) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(60))).ok());
     cluster.at(1).ask({port::AlterTable{"default", {{"read-only", "true"}}}});
@@ -158,12 +158,12 @@ TEST(Touching, ExtendsNothingInAReadOnlyTable) {
     EXPECT_EQ(left_s(cluster, cluster.call(1, touching())), 57);
 }
 
-TEST(Touching, IsRejectedInACrdtTable) {
+TEST(TtlExtension, IsRejectedInACrdtTable) {
     TestCluster cluster(ClusterOptions{3, 3, "crdt"});
     EXPECT_NE(cluster.call(1, touching()).value().find("never expire"), std::string::npos);
 }
 
-TEST(Touching, AValueIsPurgedOnlyAfterItsExtendedExpiry) {
+TEST(TtlExtension, AValueIsPurgedOnlyAfterItsExtendedExpiry) {
     ClusterOptions cast;
     cast.limits.convergence_target = seconds(3);
     cast.limits.tombstone_grace = seconds(5);

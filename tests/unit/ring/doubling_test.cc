@@ -75,7 +75,7 @@ std::uint64_t received(const server::RingReport& report) {
     return sum;
 }
 
-TEST(Doubling, MovesNoDataAndALaterJoinMovesLittleMoreThanNecessary) {
+TEST(PartitionDoubling, MovesNoDataAndALaterJoinMovesLittleMoreThanNecessary) {
     for (const Shape shape :
          {Shape{3, 16, 32}, Shape{4, 64, 512}, Shape{6, 256, 512}, Shape{30, 256, 1024}, Shape{12, 128, 256, 1, 3},
           Shape{16, 128, 512, 1, 8}, Shape{12, 256, 512, 2, 3}, Shape{20, 256, 512, 1, 1, 4}}) {
@@ -95,14 +95,14 @@ TEST(Doubling, MovesNoDataAndALaterJoinMovesLittleMoreThanNecessary) {
     }
 }
 
-TEST(Doubling, SpreadsDataMoreEvenlyWhenTheClusterGrows) {
+TEST(PartitionDoubling, SpreadsDataMoreEvenlyWhenTheClusterGrows) {
     Doubled coarse({16, 128, 128}), fine({16, 128, 1024});
     fine.apply(fine.doubling(1024).value());
     EXPECT_GE(coarse.join(24).busiest_then, 1240u);
     EXPECT_LE(fine.join(24).busiest_then, 1150u);
 }
 
-TEST(Doubling, LaterRemovalsAndCapacityChangesMoveLittleDataAndStayBalanced) {
+TEST(PartitionDoubling, LaterRemovalsAndCapacityChangesMoveLittleDataAndStayBalanced) {
     Doubled cluster({10, 256, 1024});
     cluster.apply(cluster.doubling(1024).value());
     EXPECT_EQ(received(cluster.apply(RingEdit{})), 0u);
@@ -121,7 +121,7 @@ TEST(Doubling, LaterRemovalsAndCapacityChangesMoveLittleDataAndStayBalanced) {
     }
 }
 
-TEST(Doubling, RejectsAnInvalidPartitionCountAndASecondDoublingInProgress) {
+TEST(PartitionDoubling, RejectsAnInvalidPartitionCountAndASecondDoublingInProgress) {
     Doubled cluster({3, 16, 32});
     for (const std::uint32_t partitions : {1u, 8u, 16u, 48u, 131'072u, ~0u})
         EXPECT_EQ(cluster.doubling(partitions).error().code, Code::invalid_request) << partitions;
@@ -129,13 +129,13 @@ TEST(Doubling, RejectsAnInvalidPartitionCountAndASecondDoublingInProgress) {
     EXPECT_EQ(cluster.doubling(64).error().code, Code::conflict);
 }
 
-TEST(Doubling, IsUnsupportedWithTheHashRingPartitioner) {
+TEST(PartitionDoubling, IsUnsupportedWithTheHashRingPartitioner) {
     const Doubled cluster({3, 16, 32});
     EXPECT_EQ(server::plan_doubling(cluster.state, 32, hash_ring::HashRing(8), simple::Simple()).error().code,
               Code::unsupported);
 }
 
-TEST(Doubling, IsRecommendedBelowEightPartitionsPerNode) {
+TEST(PartitionDoubling, IsRecommendedBelowEightPartitionsPerNode) {
     Doubled cluster({4, 32, 256});
     EXPECT_FALSE(cluster.warning());
     cluster.join(1);

@@ -64,7 +64,7 @@ std::uint32_t busiest_milli(const Ring& ring, const Replicator& replicator) {
     return server::busiest(ring, server::held_shares(Placed{ring}.with(replicator), {}));
 }
 
-TEST(Machines, ReplicasAndTheFirstFallbackNodeAreOnDifferentMachinesWithAnyRacks) {
+TEST(MachinePlacement, ReplicasAndTheFirstFallbackNodeAreOnDifferentMachinesWithAnyRacks) {
     for (const Replicator* replicator : std::vector<const Replicator*>{&next_nodes, &by_racks}) {
         for (const auto& [machines, racks] : {std::pair{3u, 1u}, {4u, 1u}, {7u, 1u}, {4u, 2u}, {6u, 2u}, {6u, 3u}}) {
             SCOPED_TRACE(testing::Message() << machines << " machines in " << racks << " racks");
@@ -86,7 +86,7 @@ TEST(Machines, ReplicasAndTheFirstFallbackNodeAreOnDifferentMachinesWithAnyRacks
     }
 }
 
-TEST(Machines, ReplicasStayOnDifferentMachinesWhileMachinesJoinOneByOne) {
+TEST(MachinePlacement, ReplicasStayOnDifferentMachinesWhileMachinesJoinOneByOne) {
     std::vector<std::uint32_t> nodes{4, 4, 4};
     Ring ring = planned(on_machines(nodes), next_nodes);
     while (nodes.size() < 8) {
@@ -104,7 +104,7 @@ TEST(Machines, ReplicasStayOnDifferentMachinesWhileMachinesJoinOneByOne) {
     }
 }
 
-TEST(Machines, WithAsManyMachinesAsReplicasEachHoldsOneCopyWhateverItsSize) {
+TEST(MachinePlacement, WithAsManyMachinesAsReplicasEachMachineHoldsOneCopyRegardlessOfItsSize) {
     const Placed placed{planned(on_machines({1, 2, 8}), next_nodes)};
     std::map<std::uint32_t, std::uint32_t> held;
     for (const auto& [node, share] : server::held_shares(placed.with(next_nodes), {}))
@@ -112,7 +112,7 @@ TEST(Machines, WithAsManyMachinesAsReplicasEachHoldsOneCopyWhateverItsSize) {
     for (const auto& [machine, share] : held) EXPECT_NEAR(share, 1'000'000, 10);
 }
 
-TEST(Machines, ARingWithoutMachinesIsPlacedExactlyAsThePluginsChoose) {
+TEST(MachinePlacement, ARingWithoutMachineNamesKeepsThePlacementOfThePartitionerAndReplicator) {
     const std::vector<Member> members = contract::equals(7);
     PlanRequest request;
     request.members = members;
@@ -127,7 +127,7 @@ TEST(Machines, ARingWithoutMachinesIsPlacedExactlyAsThePluginsChoose) {
     EXPECT_FALSE(server::survival(Placed{ring}.with(next_nodes), "dc1").machines);
 }
 
-TEST(Machines, EachDataCentreKeepsItsNumberOfReplicas) {
+TEST(MachinePlacement, EachDataCentreKeepsItsNumberOfReplicas) {
     std::vector<Member> members = on_machines({3, 3, 3, 3});
     for (Member& member : members)
         if (member.machine == port::machine_number("m0")) member.datacentre = "west";
@@ -142,7 +142,7 @@ TEST(Machines, EachDataCentreKeepsItsNumberOfReplicas) {
     }
 }
 
-TEST(Machines, APlanThatLeavesFewerMachinesThanReplicasIsRefusedUnlessAllowed) {
+TEST(MachinePlacement, APlanThatLeavesFewerMachinesThanReplicasIsRefusedUnlessAllowed) {
     const Placed three{planned(on_machines({2, 2, 2}), next_nodes)};
     const Placed two{planned(on_machines({2, 2}), next_nodes, &three.ring)};
     const auto refused = server::check_machine_spread(three.with(next_nodes), two.with(next_nodes), {});
@@ -153,7 +153,7 @@ TEST(Machines, APlanThatLeavesFewerMachinesThanReplicasIsRefusedUnlessAllowed) {
     EXPECT_EQ(server::survival(two.with(next_nodes), "dc1").machines, 0u);
 }
 
-TEST(Machines, AMachineWithNodesInTwoRacksIsRejected) {
+TEST(MachinePlacement, AMachineWithNodesInTwoRacksIsRejected) {
     std::vector<Member> members = on_machines({2, 2});
     EXPECT_TRUE(balance::check_machine_places(members, {"m0", "m1"}));
     std::ranges::find(members, port::machine_number("m1"), &Member::machine)->rack = "elsewhere";
@@ -161,12 +161,12 @@ TEST(Machines, AMachineWithNodesInTwoRacksIsRejected) {
     EXPECT_FALSE(balance::check_machine_places(members, {"m0", "m1"}));
 }
 
-TEST(Machines, AMachineNameAlwaysHashesToTheSameNumber) {
+TEST(MachinePlacement, AMachineNameAlwaysHashesToTheSameNumber) {
     EXPECT_EQ(port::machine_number(""), 0u);
     EXPECT_EQ(port::machine_number("shop-1"), 1242573263u);
 }
 
-TEST(Machines, TheMetadataUsesANewerFormatOnlyWhileMembersNameTheirMachines) {
+TEST(MachinePlacement, TheMetadataUsesANewerFormatOnlyWhileMembersNameTheirMachines) {
     ledger::Agreed state;
     state.ring = planned(contract::equals(3), next_nodes);
     EXPECT_EQ(ledger::format_of(state), 1u);

@@ -1,4 +1,4 @@
-// The request counts of partitions: how they decay, carry over to a new ring, and reveal a hot key.
+// Tests the request counts of partitions: how they decay, carry over to a new ring, and reveal a hot key.
 #include "ring/partition_loads.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ EntryKey key_of(Token token, View key = "key") {
     return {token, TableId{1}, key};
 }
 
-TEST(PartitionLoads, RequestsAreCountedPerPartitionWithEqualAndUnequalPartitions) {
+TEST(PartitionLoads, RequestsAreCountedInTheRightPartitionWhetherOrNotPartitionsAreEqualInSize) {
     constexpr Token quarter = Token{1} << 62;
     for (const auto& cuts :
          {std::vector<Token>{0, quarter, 2 * quarter, 3 * quarter}, {0, quarter, 2 * quarter, 7 * (quarter / 2)}}) {

@@ -1,5 +1,5 @@
-// Preference lists are truncated after the fallback nodes. They must begin exactly like those of release 0.9, which
-// listed every member.
+// Preference lists now end after the fallback nodes, whereas those of release 0.9 listed every member. Tests that both
+// kinds of list begin with the same nodes.
 #include "ring/preference_lists.h"
 
 #include <gtest/gtest.h>
@@ -31,7 +31,7 @@ Members in_turns(const Members& members, Group group_of) {
     return out;
 }
 
-/// The two replicators of release 0.9, which list every member. This also stands for a third-party plugin.
+/// Reimplements the two replicators of release 0.9, which list every member, as a third-party plugin may still do.
 class CompleteLists final : public Replicator {
 public:
     explicit CompleteLists(bool by_datacentre) : by_datacentre_(by_datacentre) {}
@@ -157,7 +157,7 @@ TEST(PreferenceLists, BeginWithTheSameNodesAsTheUntruncatedListsOfOlderReleases)
     }
 }
 
-TEST(PreferenceLists, ListThePartitionsOfWhichANodeIsAReplica) {
+TEST(PreferenceLists, OwnedByReturnsExactlyThePartitionsThatANodeReplicates) {
     std::mt19937_64 random(5);
     const Ring ring = random_ring(random);
     const auto lists = PreferenceLists::of(simple::Simple(), ring, {});
@@ -170,7 +170,7 @@ TEST(PreferenceLists, ListThePartitionsOfWhichANodeIsAReplica) {
     EXPECT_TRUE(lists->owned_by(NodeId{2}).empty());
 }
 
-TEST(RingCache, ReusesListsOnlyForTheSameMembersPartitionsReplicatorAndReplication) {
+TEST(RingCache, ReusesPreferenceListsOnlyIfTheRingReplicatorAndReplicationAreUnchanged) {
     std::mt19937_64 random(5);
     const Ring ring = random_ring(random);
     const CompleteLists replicator(false);
@@ -194,7 +194,7 @@ TEST(RingCache, ReusesListsOnlyForTheSameMembersPartitionsReplicatorAndReplicati
     EXPECT_TRUE(unused.expired());
 }
 
-TEST(RingCache, DoesNotHandOutListsThatAWorkerMayStillBeComputing) {
+TEST(RingCache, DoesNotReturnPreferenceListsThatAWorkerMayStillBeComputing) {
     std::mt19937_64 random(5);
     const auto ring = std::make_shared<const Ring>(random_ring(random));
     const CompleteLists replicator(false);

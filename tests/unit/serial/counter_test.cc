@@ -1,4 +1,5 @@
-// Atomic increments: their arithmetic, expiry and retries, and the history that answers retries on a busy key.
+// Tests atomic increments: their arithmetic, expiry and retries, and the history of request IDs from which retries on a
+// busy key are answered.
 #include "features/serial/counter.h"
 
 #include <gtest/gtest.h>
@@ -39,7 +40,7 @@ TEST(CounterArithmetic, BoundsAreInclusiveAndOverflowIsRejected) {
 }
 
 /// Simulates one counter in a serial table, with a leader and a second replica that can take over.
-class OneCounter : public testing::Test {
+class SerialCounterKey : public testing::Test {
 protected:
     SerialRequest add(std::int64_t amount = 1, std::int64_t max = INT64_MAX, Duration ttl = {}) {
         SerialRequest out;
@@ -100,7 +101,7 @@ protected:
     std::uint64_t ids_ = 0;
 };
 
-TEST_F(OneCounter, BatchedIncrementsEachGetTheirOwnResultAndRespectTheirBounds) {
+TEST_F(SerialCounterKey, BatchedIncrementsEachGetTheirOwnResultAndRespectTheirBounds) {
     const auto answers = round({add(1, 2), add(1, 2), add(1, 2), add(-2)});
     EXPECT_EQ(answers[0].result, applied(1));
     EXPECT_EQ(answers[1].result, applied(2));
@@ -112,7 +113,7 @@ TEST_F(OneCounter, BatchedIncrementsEachGetTheirOwnResultAndRespectTheirBounds) 
     EXPECT_EQ(entry_, before) << "a refused first attempt must not be written";
 }
 
-TEST_F(OneCounter, TheTtlIsSetOnlyWhenTheKeyIsCreated) {
+TEST_F(SerialCounterKey, TheTtlIsSetOnlyWhenTheKeyIsCreated) {
     const WallTime ends = now_ + seconds(10);
     result_of(add(1, 5, seconds(10)));
     now_ = ends + microseconds(-1);
@@ -123,7 +124,7 @@ TEST_F(OneCounter, TheTtlIsSetOnlyWhenTheKeyIsCreated) {
     EXPECT_EQ(stored().expires, WallTime{0});
 }
 
-TEST_F(OneCounter, ACounterCreatedUnderAFastClockExpiresOneTtlAfterTheClockIsCorrected) {
+TEST_F(SerialCounterKey, ACounterCreatedUnderAFastClockExpiresOneTtlAfterTheClockIsCorrected) {
     const WallTime right = now_;
     now_ = now_ + seconds(2 * 86'400);
     for (int i = 0; i < 2; ++i) result_of(add(1, 2, seconds(60)));
@@ -135,7 +136,7 @@ TEST_F(OneCounter, ACounterCreatedUnderAFastClockExpiresOneTtlAfterTheClockIsCor
     EXPECT_EQ(result_of(add(1, 2, seconds(60))), applied(1));
 }
 
-TEST_F(OneCounter, ARetryReturnsTheFirstResult) {
+TEST_F(SerialCounterKey, ARetryReturnsTheFirstResult) {
     const auto mine = add(-7), refused = retry(add(20, 5)), settled = add();
     EXPECT_EQ(result_of(mine), applied(-7));
     EXPECT_EQ(result_of(refused), (Added{Ending::out_of_bounds, -7}));
@@ -150,7 +151,7 @@ TEST_F(OneCounter, ARetryReturnsTheFirstResult) {
     EXPECT_EQ(stored().value, "-107");
 }
 
-TEST_F(OneCounter, ANewLeaderOfABusyKeyKnowsWhichRetriesWereApplied) {
+TEST_F(SerialCounterKey, ANewLeaderOfABusyKeyKnowsWhichRetriesWereApplied) {
     others_add(3, 50);
     const auto arrived = add(), lost = add();
     EXPECT_EQ(result_of(arrived), applied(151));
@@ -167,7 +168,7 @@ TEST_F(OneCounter, ANewLeaderOfABusyKeyKnowsWhichRetriesWereApplied) {
     EXPECT_LE(stored().record_count(), KeyChanges::records_max + 6) << "the entry shrinks again with the load";
 }
 
-TEST_F(OneCounter, ANewLeaderThatMissedSomeWritesReportsTheOutcomeOfTheirRetriesAsUnknown) {
+TEST_F(SerialCounterKey, ANewLeaderThatMissedAnIncrementReportsTheOutcomeOfItsRetryAsUnknown) {
     others_add(3, 50);
     replica_listens_ = false;
     const auto mine = add();
@@ -180,7 +181,7 @@ TEST_F(OneCounter, ANewLeaderThatMissedSomeWritesReportsTheOutcomeOfTheirRetries
     EXPECT_EQ(stored().value, "451");
 }
 
-TEST_F(OneCounter, AnIncrementThatWasNeverCommittedIsAppliedWhenItIsRetried) {
+TEST_F(SerialCounterKey, AnIncrementThatWasNeverCommittedIsAppliedWhenItIsRetried) {
     others_add(3, 50);
     const Bytes committed = entry_;
     const auto mine = add();
@@ -191,7 +192,7 @@ TEST_F(OneCounter, AnIncrementThatWasNeverCommittedIsAppliedWhenItIsRetried) {
     EXPECT_EQ(result_of(retry(mine)), applied(301));
 }
 
-TEST_F(OneCounter, TheHistoryOfRequestIdsIsBoundedAndDroppedWhenTheKeyIsIdle) {
+TEST_F(SerialCounterKey, TheHistoryOfRequestIdsIsBoundedAndDroppedWhenTheKeyIsIdle) {
     others_add(3, 50);
     const auto first = add();
     result_of(first);

@@ -1,4 +1,4 @@
-// How requests change a key of a serial table: conditions, fencing tokens, expiry, and remembered request IDs.
+// Tests how requests change a key of a serial table: conditions, fencing tokens, expiry, and remembered request IDs.
 #include "features/serial/key_changes.h"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@ using Expects = SerialRequest::Expects;
 using Outcome = SerialResponse::Outcome;
 
 /// Simulates one key of a serial table. Each request is applied in a Paxos round of its own, under a new ballot.
-class OneKey : public testing::Test {
+class SerialKeyChanges : public testing::Test {
 protected:
     RequestId id_made(WallTime when) {
         RequestId out;
@@ -81,7 +81,7 @@ private:
     unsigned ids_ = 0;
 };
 
-TEST_F(OneKey, OfTwoWritesWithTheSameConditionOnlyOneIsApplied) {
+TEST_F(SerialKeyChanges, OfTwoWritesWithTheSameConditionOnlyOneIsApplied) {
     const auto first = apply(put("ann", Expects::nothing));
     EXPECT_EQ(first.outcome, Outcome::done);
     EXPECT_EQ(apply(put("bob", Expects::nothing)).outcome, Outcome::refused);
@@ -95,7 +95,7 @@ TEST_F(OneKey, OfTwoWritesWithTheSameConditionOnlyOneIsApplied) {
     EXPECT_EQ(rounds_, 2u) << "what changes nothing is not written";
 }
 
-TEST_F(OneKey, FencingTokensIncreaseEvenIfTheClockGoesBackOrTheKeyIsPurged) {
+TEST_F(SerialKeyChanges, FencingTokensIncreaseEvenIfTheClockGoesBackOrTheKeyIsPurged) {
     const WallTime first = apply(put("a")).time;
     now_.us -= 50'000'000;
     apply(remove());
@@ -109,7 +109,7 @@ TEST_F(OneKey, FencingTokensIncreaseEvenIfTheClockGoesBackOrTheKeyIsPurged) {
     EXPECT_GT(apply(third).time, purged_);
 }
 
-TEST_F(OneKey, AValueThatHasExpiredDoesNotComeBackUnderASlowerClock) {
+TEST_F(SerialKeyChanges, AValueThatHasExpiredDoesNotComeBackUnderASlowerClock) {
     auto lease = put("held");
     lease.ttl = seconds(10);
     apply(lease);
@@ -121,7 +121,7 @@ TEST_F(OneKey, AValueThatHasExpiredDoesNotComeBackUnderASlowerClock) {
     EXPECT_EQ(value(), "(none)");
 }
 
-TEST_F(OneKey, ARetryGetsTheResponseOfTheFirstAttemptEvenAfterOtherWrites) {
+TEST_F(SerialKeyChanges, ARetryGetsTheResponseOfTheFirstAttemptEvenAfterOtherWrites) {
     const auto mine = put("mine", Expects::nothing);
     const auto first = apply(mine);
     others_write(KeyChanges::records_max - 1, milliseconds(1));
@@ -137,7 +137,7 @@ TEST_F(OneKey, ARetryGetsTheResponseOfTheFirstAttemptEvenAfterOtherWrites) {
     EXPECT_EQ(apply(another).fault.code, static_cast<std::uint8_t>(Code::invalid_request));
 }
 
-TEST_F(OneKey, ARetryWhoseRecordWasDroppedIsNotAppliedAgain) {
+TEST_F(SerialKeyChanges, ARetryWhoseRequestIdWasForgottenIsNotAppliedAgain) {
     for (const auto& [times, each] :
          {std::pair{KeyChanges::records_max, milliseconds(1)}, {KeyChanges::records_least, seconds(2)}}) {
         const auto mine = put("mine");
@@ -151,7 +151,7 @@ TEST_F(OneKey, ARetryWhoseRecordWasDroppedIsNotAppliedAgain) {
     EXPECT_EQ(kit::open_serial(entry_)->record_count(), KeyChanges::records_least + 1) << "and one span of older ids";
 }
 
-TEST_F(OneKey, AFirstAttemptThatArrivesAfterItsRefusedRetryIsNeverApplied) {
+TEST_F(SerialKeyChanges, AFirstAttemptThatArrivesAfterItsRefusedRetryIsNeverApplied) {
     apply(put("taken"));
     const auto refused = put("late", Expects::nothing), settled = put("late"), purged = put("late");
     EXPECT_EQ(apply(repeated(refused)).outcome, Outcome::refused);
@@ -167,7 +167,7 @@ TEST_F(OneKey, AFirstAttemptThatArrivesAfterItsRefusedRetryIsNeverApplied) {
     EXPECT_EQ(value(), "(none)");
 }
 
-TEST_F(OneKey, ARetriedRemoveOfAnAbsentKeyDoesNotDeleteALaterValue) {
+TEST_F(SerialKeyChanges, ARetriedRemoveOfAnAbsentKeyDoesNotDeleteALaterValue) {
     const auto mine = remove();
     EXPECT_FALSE(apply(repeated(mine)).found);
     apply(put("later"));
@@ -175,13 +175,13 @@ TEST_F(OneKey, ARetriedRemoveOfAnAbsentKeyDoesNotDeleteALaterValue) {
     EXPECT_EQ(value(), "later");
 }
 
-TEST_F(OneKey, ARequestThatQueuedBehindManyOthersIsApplied) {
+TEST_F(SerialKeyChanges, ARequestThatQueuedBehindManyOthersIsApplied) {
     const auto mine = put("mine");
     others_write(3 * KeyChanges::records_max, milliseconds(1));
     EXPECT_EQ(apply(mine).outcome, Outcome::done);
 }
 
-TEST_F(OneKey, ADelayedWriteIsRejectedEvenWeeksAfterItWasDeclaredNotApplied) {
+TEST_F(SerialKeyChanges, ADelayedWriteIsRejectedEvenWeeksAfterItsClientWasToldThatItFailed) {
     auto late = put("late");
     mark_as_timed(late.request);
     EXPECT_EQ(apply(settling(late)).outcome, Outcome::refused);
@@ -192,7 +192,7 @@ TEST_F(OneKey, ADelayedWriteIsRejectedEvenWeeksAfterItWasDeclaredNotApplied) {
     EXPECT_EQ(value(), "other");
 }
 
-TEST_F(OneKey, RequestIdsWithoutATimestampAreDeduplicatedAndBlockNoOtherRequest) {
+TEST_F(SerialKeyChanges, RequestIdsWithoutATimestampAreDeduplicatedAndDoNotBlockOtherRequests) {
     auto drawn = put("old library");
     drawn.request.bytes.fill(0xee);
     const WallTime first = apply(drawn).time;
@@ -203,7 +203,7 @@ TEST_F(OneKey, RequestIdsWithoutATimestampAreDeduplicatedAndBlockNoOtherRequest)
     EXPECT_EQ(apply(repeated(put("new"))).outcome, Outcome::done);
 }
 
-TEST_F(OneKey, ARestoredValueIsStoredOnlyInAnUnusedKeyAndKeepsItsFencingToken) {
+TEST_F(SerialKeyChanges, AValueFromABackupIsStoredOnlyIfTheKeyIsUnusedAndKeepsItsFencingToken) {
     auto restored = put("old", Expects::gap);
     restored.written = now_ + seconds(30);
     EXPECT_EQ(apply(restored).time, restored.written);
@@ -213,7 +213,7 @@ TEST_F(OneKey, ARestoredValueIsStoredOnlyInAnUnusedKeyAndKeepsItsFencingToken) {
     EXPECT_EQ(apply(restored).outcome, Outcome::refused);
 }
 
-TEST_F(OneKey, AWriteUnderALeaderWhoseClockIsDaysOffIsNeverAppliedTwice) {
+TEST_F(SerialKeyChanges, AWriteUnderALeaderWhoseClockIsDaysOffIsNeverAppliedTwice) {
     for (const Duration error : {seconds(3 * 86'400), seconds(-3 * 86'400)}) {
         for (const bool is_marked : {true, false}) {
             entry_.clear();
@@ -230,7 +230,7 @@ TEST_F(OneKey, AWriteUnderALeaderWhoseClockIsDaysOffIsNeverAppliedTwice) {
     }
 }
 
-TEST_F(OneKey, AClientWithAFastClockMakesOnlyTheOutcomesOfItsOwnRetriesUnknown) {
+TEST_F(SerialKeyChanges, AClientWithAFastClockGetsUnknownOutcomesWithoutAffectingOtherClients) {
     for (const Duration lead : {seconds(30), seconds(7'200), seconds(400 * 86'400)}) {
         entry_.clear();
         const auto first = put_at(now_ + lead, "fast");
@@ -249,7 +249,7 @@ TEST_F(OneKey, AClientWithAFastClockMakesOnlyTheOutcomesOfItsOwnRetriesUnknown) 
     }
 }
 
-TEST_F(OneKey, AClientWithAFastClockRarelyMakesTheOutcomesOfOthersUnknown) {
+TEST_F(SerialKeyChanges, AClientWithAFastClockRarelyCausesUnknownOutcomesForOtherClients) {
     int unknown = 0;
     for (int i = 0; i < 1'000; ++i) {
         now_ = now_ + milliseconds(100);
@@ -260,7 +260,7 @@ TEST_F(OneKey, AClientWithAFastClockRarelyMakesTheOutcomesOfOthersUnknown) {
     EXPECT_LT(entry_.size(), 4'096u);
 }
 
-TEST_F(OneKey, RetriesWorkAgainOnceTheClockOfLeaderAndClientsIsCorrected) {
+TEST_F(SerialKeyChanges, OutcomesCanBeDeterminedAgainOnceFastClocksAreCorrected) {
     others_write(20, seconds(86'400));
     const WallTime right = now_;
     now_ = right + seconds(7'200);
@@ -273,7 +273,7 @@ TEST_F(OneKey, RetriesWorkAgainOnceTheClockOfLeaderAndClientsIsCorrected) {
     EXPECT_EQ(apply(settling(put_at(now_))).outcome, Outcome::refused);
 }
 
-TEST_F(OneKey, RetriesWorkAgainAfterSeveralEpisodesOfWrongClocks) {
+TEST_F(SerialKeyChanges, OutcomesCanBeDeterminedAgainAfterTheClocksWereWrongSeveralTimes) {
     const WallTime right = now_;
     for (const std::int64_t error_s : {0, -900'000, -30'000, 10'000, 500'000, 1'500'000}) {
         now_ = right + seconds(error_s);
@@ -283,7 +283,7 @@ TEST_F(OneKey, RetriesWorkAgainAfterSeveralEpisodesOfWrongClocks) {
     EXPECT_EQ(apply(settling(put_at(now_))).outcome, Outcome::refused);
 }
 
-TEST_F(OneKey, OutcomesBecomeUnknownIfAnOlderLeaderDropsPartOfTheSummaryOfForgottenIds) {
+TEST_F(SerialKeyChanges, AnOutcomeIsUnknownIfALeaderOfAnOlderReleaseTruncatedTheRequestIdHistory) {
     for (std::size_t i = 0; i <= KeyChanges::records_max; ++i) apply(put_at(now_ + seconds(60)));
     const Bytes whole = entry_;
     kit::SerialEntry entry = *kit::open_serial(whole);

@@ -11,7 +11,7 @@ Bytes entry_of(kit::SerialBallot ballot, std::uint64_t step, std::int64_t time, 
     return kit::write_serial({ballot, step, !value.empty(), value, WallTime{time}, WallTime{expires}, 7, {}, {}, {}});
 }
 
-TEST(SerialResolver, MergingPrefersTheHigherBallotThenTheLaterStepAndIgnoresTimestamps) {
+TEST(SerialResolver, AMergeKeepsTheHigherBallotThenTheLaterWriteOfThatBallotAndIgnoresTimestamps) {
     EXPECT_EQ(kit::serial_head.tag, kit::resolver_tag(kit::serial_name));
     const std::vector<Bytes> rising{
         entry_of({Epoch{1}, 9, NodeId{9}}, 9, 900, "a"), entry_of({Epoch{2}, 1, NodeId{9}}, 9, 800, {}),
@@ -22,7 +22,7 @@ TEST(SerialResolver, MergingPrefersTheHigherBallotThenTheLaterStepAndIgnoresTime
             EXPECT_EQ(*Serial().join(rising[a], rising[b]), rising[std::max(a, b)]) << a << " " << b;
 }
 
-TEST(SerialResolver, AnExpiredValueKeepsItsBytesUntilItIsPurged) {
+TEST(SerialResolver, AnExpiredValueIsHiddenFromReadsButStoredUntilThePurgeCutoffPassesIt) {
     const Bytes lease = entry_of({}, 1, 100, "held", 200), tombstone = entry_of({}, 1, 200, {});
     for (const Bytes& entry : {lease, tombstone}) {
         EXPECT_EQ(*Serial().settle(entry, Keep{WallTime{999}, WallTime{200}}), entry);

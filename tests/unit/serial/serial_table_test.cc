@@ -32,12 +32,12 @@ void copy_seat(TestCluster& cluster, View entry, std::uint32_t to) {
     ASSERT_TRUE(cluster.at(to).engine->apply(std::span(&write, 1)));
 }
 
-/// Returns the entry of an unfinished write, which an earlier leader did not get stored by a majority.
+/// Returns the entry of a write that an earlier leader began, but that never reached a majority.
 Bytes unfinished(View value, std::uint64_t term, std::uint64_t round) {
     return kit::write_serial({{Epoch{term}, round, NodeId{9}}, 1, true, value, WallTime{1'000}, {}, 7, {}, {}, {}});
 }
 
-TEST(SerialTable, ExactlyOneOfFiveConcurrentCreatesSucceedsInTwoRounds) {
+TEST(SerialTable, FiveConcurrentCreatesOfOneKeyAreBatchedAndExactlyOneSucceeds) {
     TestCluster cluster(serial_cast(5));
     EXPECT_EQ(cluster.get(1, "seat").value(), "(none)");
     const std::string names[] = {"a", "b", "c", "d", "e"};
@@ -52,7 +52,7 @@ TEST(SerialTable, ExactlyOneOfFiveConcurrentCreatesSucceedsInTwoRounds) {
     EXPECT_EQ(cluster.said("serial_write"), 2u);
 }
 
-TEST(SerialTable, ALeaderThatKnowsAKeyReadsItWithOneOtherReplicaAndWritesItWithoutReading) {
+TEST(SerialTable, ALeaderThatHasAKeyCachedWritesWithoutReadingAndAsksOneReplicaPerRead) {
     TestCluster cluster(serial_cast());
     const Answer first = cluster.put(1, "seat", "ann");
     const auto reads = cluster.said("serial_read");
@@ -100,7 +100,7 @@ TEST(SerialTable, AReplicaRejectsAnOldBallotEvenAfterARestart) {
     EXPECT_EQ(cluster.get(2, "seat").value(), "cat");
 }
 
-TEST(SerialTable, AnEntryThatAllReplicasHoldIsReturnedWithoutAWrite) {
+TEST(SerialTable, ANewLeaderReturnsAnEntryWithoutRewritingItIfAllReplicasHoldIt) {
     TestCluster cluster(serial_cast());
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
     cluster.at(1).restart();
@@ -114,7 +114,7 @@ TEST(SerialTable, AnEntryThatAllReplicasHoldIsReturnedWithoutAWrite) {
     EXPECT_EQ(cluster.said("serial_write"), writes);
 }
 
-TEST(SerialTable, AnEntryThatAMajorityGotOnlyThroughAntiEntropyIsRewrittenBeforeItIsReturned) {
+TEST(SerialTable, AnEntryThatReachedAMajorityOnlyByAntiEntropyIsRewrittenBeforeAReadReturnsIt) {
     TestCluster cluster(serial_cast());
     cluster.hold_back_comparisons();
     for (std::uint32_t node : {1u, 2u}) copy_seat(cluster, unfinished("ann", 0, 1), node);
@@ -126,7 +126,7 @@ TEST(SerialTable, AnEntryThatAMajorityGotOnlyThroughAntiEntropyIsRewrittenBefore
     EXPECT_EQ(cluster.get(3, "seat").value(), "ann");
 }
 
-TEST(SerialTable, AnEntryFromBeforeAChangeOfReplicasIsRewrittenBeforeItIsReturned) {
+TEST(SerialTable, AnEntryWrittenBeforeTheReplicasChangedIsRewrittenBeforeAReadReturnsIt) {
     TestCluster cluster(serial_cast());
     for (std::uint32_t node : {1u, 2u, 3u}) copy_seat(cluster, unfinished("ann", 1, 1), node);
     const std::uint32_t fresh = cluster.come_home_empty(3);
@@ -161,7 +161,7 @@ TEST(SerialTable, RequestsBeyondTheQueueLimitOfAKeyAreRejected) {
     EXPECT_TRUE(cluster.at(1).take(last).value().ok());
 }
 
-TEST(SerialTable, TombstonesAndExpiredValuesArePurgedOnlyUpToTheAgreedTime) {
+TEST(SerialTable, TombstonesAndExpiredValuesArePurgedOnlyUpToTheCutoffInTheClusterMetadata) {
     for (const std::uint32_t nodes : {1u, 3u}) {
         for (const bool expires : {false, true}) {
             ClusterOptions cast = serial_cast(nodes);
@@ -190,7 +190,7 @@ TEST(SerialTable, TombstonesAndExpiredValuesArePurgedOnlyUpToTheAgreedTime) {
     }
 }
 
-TEST(SerialTable, AFirstReadWaitsForAReplicaThatIsNotReadyYet) {
+TEST(SerialTable, ALeadersFirstReadOfAKeyWaitsBrieflyForAReplicaThatIsNotReady) {
     for (const int refusals : {3, 1'000'000}) {
         TestCluster cluster(serial_cast());
         cluster.hold_back_comparisons();
@@ -216,7 +216,7 @@ port::Request locking(View holder) {
     return out;
 }
 
-TEST(SerialTable, AClockThatIsBrieflyFastDoesNotAdvanceThePurgeTime) {
+TEST(SerialTable, AClockThatIsBrieflyFastDoesNotAdvanceThePurgeCutoff) {
     TestCluster cluster(serial_cast(1));
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
     shift_clocks(cluster, 1, seconds(7'200));
@@ -228,7 +228,7 @@ TEST(SerialTable, AClockThatIsBrieflyFastDoesNotAdvanceThePurgeTime) {
     EXPECT_NE(cluster.at(1).node->facts().problem.find("clock has jumped back by 7200 s"), std::string::npos);
 }
 
-TEST(SerialTable, LocksWorkAgainAfterAllClocksWereFastForLong) {
+TEST(SerialTable, LocksWorkAgainAfterFastClocksHaveMovedThePurgeCutoffIntoTheFuture) {
     for (const std::uint32_t nodes : {1u, 3u}) {
         ClusterOptions cast = serial_cast(nodes);
         cast.limits.convergence_target = seconds(3);
@@ -252,7 +252,7 @@ TEST(SerialTable, LocksWorkAgainAfterAllClocksWereFastForLong) {
     }
 }
 
-TEST(SerialTable, ALockTakenUnderAFastClockEndsAfterItsTtl) {
+TEST(SerialTable, ALockTakenUnderAFastClockExpiresOneTtlAfterTheClockIsCorrected) {
     TestCluster cluster(serial_cast());
     shift_clocks(cluster, 1, seconds(2 * 86'400));
     ASSERT_TRUE(cluster.call(1, locking("ann")).stored);
@@ -264,7 +264,7 @@ TEST(SerialTable, ALockTakenUnderAFastClockEndsAfterItsTtl) {
     EXPECT_TRUE(cluster.call(2, locking("bob")).stored);
 }
 
-TEST(SerialTable, AFractionalTtlThatWasWrittenUnderAFastClockStillEnds) {
+TEST(SerialTable, ALockWithAFractionalTtlTakenUnderAFastClockStillExpires) {
     TestCluster cluster(serial_cast());
     port::Request brief = locking("ann");
     brief.item.ttl = milliseconds(2'500);

@@ -32,14 +32,14 @@ std::uint64_t past_at(TestCluster& cluster, std::uint32_t node) {
     return kit::past_of(kit::EntryWalk(found->entry()).context());
 }
 
-TEST(PastActors, AKeyWithALongVectorClockDropsItsOldWriterIds) {
+TEST(VectorClockPruning, AKeyWithALongVectorClockDropsItsOldWriterIds) {
     TestCluster cluster(impatient(3));
     keep_writing(cluster, seconds(20));
     for (const std::uint32_t node : {1u, 2u, 3u}) EXPECT_GT(past_at(cluster, node), 0u) << node;
     EXPECT_EQ(cluster.get(2, "key", all).value(), "value");
 }
 
-TEST(PastActors, ASingleNodeDropsOldWriterIdsWithoutAntiEntropy) {
+TEST(VectorClockPruning, ASingleNodeDropsOldWriterIdsWithoutAntiEntropy) {
     TestCluster cluster(impatient(1));
     // Stores an entry whose context has many old writer IDs, as an earlier release would leave it.
     kit::CausalContext context;
@@ -54,7 +54,7 @@ TEST(PastActors, ASingleNodeDropsOldWriterIdsWithoutAntiEntropy) {
     EXPECT_GT(past_at(cluster, 1), 0u);
 }
 
-TEST(PastActors, OldWriterIdsStayInTheCausalContextWhileAMemberIsDown) {
+TEST(VectorClockPruning, OldWriterIdsStayInTheCausalContextWhileAMemberIsDown) {
     TestCluster cluster(impatient(5));
     cluster.lose({5});
     keep_writing(cluster, seconds(30));
@@ -65,7 +65,7 @@ TEST(PastActors, OldWriterIdsStayInTheCausalContextWhileAMemberIsDown) {
 }
 
 /// The hint may be the only copy of a version with an old writer ID.
-TEST(PastActors, OldWriterIdsStayInTheCausalContextWhileAHintIsUndelivered) {
+TEST(VectorClockPruning, OldWriterIdsStayInTheCausalContextWhileAHintIsUndelivered) {
     TestCluster cluster(impatient(5));
     cluster.lose({3});
     ASSERT_TRUE(cluster.put(1, "another", "value", all).ok());
@@ -84,7 +84,7 @@ TEST(PastActors, OldWriterIdsStayInTheCausalContextWhileAHintIsUndelivered) {
 }
 
 /// A context that claims to cover all writers before a future epoch would hide new writes until then.
-TEST(PastActors, AContextThatCoversAFutureEpochIsRejected) {
+TEST(VectorClockPruning, AContextThatCoversAFutureEpochIsRejected) {
     TestCluster cluster(impatient(3));
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
     Bytes context = cluster.get(1, "key").item.context;

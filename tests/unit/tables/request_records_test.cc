@@ -32,7 +32,7 @@ TEST(RequestRecordsTest, AnEntryWithoutRecordsIsUnchanged) {
     EXPECT_EQ(both_records(any_entry, any_entry), any_entry);
 }
 
-TEST(RequestRecordsTest, AreEncodedInTheDocumentedDiskFormat) {
+TEST(RequestRecordsTest, RecordsAreEncodedInTheDocumentedDiskFormat) {
     const Bytes stored = with_record(any_entry, 7, 100, false, 1);
     const View expected(
         "\2\1\0"
@@ -51,7 +51,7 @@ TEST(RequestRecordsTest, AreEncodedInTheDocumentedDiskFormat) {
     EXPECT_NE(fingerprint_of(request, false, ""), fingerprint_of(request, true, ""));
 }
 
-TEST(RequestRecordsTest, KeepTheLatestWritesEvenIfTheClockStandsStillOrGoesBack) {
+TEST(RequestRecordsTest, TheLatestWritesAreKeptEvenIfTheClockStandsStillOrGoesBack) {
     Bytes stored(any_entry);
     for (std::uint64_t number = 1; number <= 100; ++number)
         stored = with_record(stored, number, number < 80 ? 100 : 50);
@@ -62,7 +62,7 @@ TEST(RequestRecordsTest, KeepTheLatestWritesEvenIfTheClockStandsStillOrGoesBack)
         EXPECT_EQ(records.has(number), number > 100 - RequestRecords::latest_most) << number;
 }
 
-TEST(RequestRecordsTest, KeepTheEarliestWritesAfterAReplicaFellSilentHoweverManyFollow) {
+TEST(RequestRecordsTest, TheFirstWritesAfterAReplicaStopsRespondingAreKeptHoweverManyFollow) {
     Bytes stored(any_entry);
     for (std::uint64_t number = 1; number <= 500; ++number) stored = with_record(stored, number, 100, true);
     const RequestRecords records(stored);
@@ -72,7 +72,7 @@ TEST(RequestRecordsTest, KeepTheEarliestWritesAfterAReplicaFellSilentHoweverMany
             << number;
 }
 
-TEST(RequestRecordsTest, KeepThePossiblyRetriedWritesFromThreeSidesOfANetworkPartition) {
+TEST(RequestRecordsTest, PossiblyRetriedWritesFromUpToThreeSidesOfANetworkPartitionAreKept) {
     Bytes all(any_entry);
     for (std::uint64_t side = 0; side < 4; ++side) {
         EXPECT_EQ(RequestRecords(all).has(1), side != 0);
@@ -98,7 +98,7 @@ TEST(RequestRecordsTest, ExpiredRecordsAreDroppedAndDoNotReturnInAMerge) {
     EXPECT_TRUE(RequestRecords(empty).is_canonical());
 }
 
-TEST(RequestRecordsTest, MergeToTheSameResultInAnyOrderEvenWhenTheListsAreFull) {
+TEST(RequestRecordsTest, MergingGivesTheSameResultInAnyOrderEvenWhenTheListsAreFull) {
     base::SeededRandom random(66);
     std::vector<Bytes> pool{Bytes(any_entry)};
     const auto recent = [&] { return pool[pool.size() - 1 - random.below(std::min<std::size_t>(pool.size(), 6))]; };

@@ -93,7 +93,8 @@ TEST_F(IoThreadTest, StopsReadingUntilTheEventLoopFetchesTheReceivedBytes) {
     constexpr std::size_t sockets = 3 * io_batch_bytes / io_receive_window;
     const Bytes sent = numbered_bytes(io_receive_window);
     for (std::size_t i = 0; i < sockets; ++i) write(open(), sent);
-    // Wait until the thread has visited all sockets, by making it send three bytes. It sends even while not reading.
+    // Make the thread send three bytes, one at a time, so that it has certainly visited all sockets. The thread still
+    // sends while it has stopped reading.
     Pair& last = open();
     for (int round = 0; round < 3; ++round) {
         char got = 0;
@@ -108,7 +109,7 @@ TEST_F(IoThreadTest, StopsReadingUntilTheEventLoopFetchesTheReceivedBytes) {
     EXPECT_GT(woken_, 0);
 }
 
-TEST_F(IoThreadTest, BuffersUnreadRepliesAndReportsWhenDrained) {
+TEST_F(IoThreadTest, BuffersRepliesForASlowClientAndReportsWhenAllAreSent) {
     Pair& pair = open();
     const Bytes reply = numbered_bytes(4 << 20);
     order(pair, Kind::send, View(reply).substr(0, 3 << 20));

@@ -20,7 +20,8 @@ namespace ashlar::host::listener_test {
 
 inline constexpr const char* head = "\x80\x01";
 
-/// Echoes each frame, except that "hold" is answered only at the next "free", and "bad" is rejected.
+/// Echoes each frame, with two exceptions. The reply to a frame "hold" is withheld until a frame "free" arrives, and a
+/// frame "bad" is rejected.
 class Echo final : public FrameHandler {
 public:
     bool take(Connection& from, View payload) override {
@@ -183,7 +184,8 @@ protected:
         reactor_.wake();
         return done.get();
     }
-    /// Reads a counter on the event loop, so that it already includes any close that a client has just observed.
+    /// Reads a counter. The read runs on the event loop, so that the value includes any close that a client has just
+    /// seen.
     std::int64_t counted(const std::string& what) {
         return on_loop([&] { return meter_.counter("front_test_" + what).value.load(); });
     }

@@ -32,7 +32,7 @@ TEST_P(ListenerLimitsTest, RequestsBeyondThePipelineDepthAreNotRead) {
     int answered = 0;
     for (const std::size_t held : {16u, 16u, 16u, 2u}) {
         wait_held(held);
-        // "free" answers the calls that are held, and only then are the next ones read.
+        // The frame "free" releases the replies to the held requests. Only then does the server read further requests.
         ASSERT_EQ(other.ask("free"), "free");
         for (std::size_t i = 0; i < held; ++i) ASSERT_EQ(p.reply(), "hold" + std::to_string(answered++));
     }
@@ -57,7 +57,7 @@ TEST_P(ListenerLimitsTest, AHugeLengthPrefixAllocatesNoMemoryBeforeTheBytesArriv
     EXPECT_EQ(counted("closed_malformed"), 0);
 }
 
-TEST_P(ListenerLimitsTest, APartialFirstRequestTimesOutButAnUnusedConnectionStays) {
+TEST_P(ListenerLimitsTest, AnIncompleteFirstRequestTimesOutButAConnectionThatSentNothingStaysOpen) {
     limits_.handshake = milliseconds(50);
     limits_.frame = milliseconds(60'000);
     serve();
@@ -149,7 +149,7 @@ TEST_P(ListenerLimitsTest, APeerThatReadsNoRepliesUsesBoundedMemoryAndIsClosed) 
     }
 }
 
-TEST_P(ListenerLimitsTest, OverTheMemoryBudgetOnlyNewConnectionsAreRefused) {
+TEST_P(ListenerLimitsTest, ExceedingTheMemoryBudgetRefusesNewConnectionsButKeepsExistingOnes) {
     budget_.limit = 200'000;
     serve();
     Peer old = peer();

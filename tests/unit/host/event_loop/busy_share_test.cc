@@ -11,7 +11,7 @@
 namespace ashlar::host {
 namespace {
 
-class ProcessorGroups : public testing::Test {
+class CgroupCpuQuota : public testing::Test {
 protected:
     void put(const std::string& file, const std::string& text) {
         const std::filesystem::path path = root_.path() + file;
@@ -28,7 +28,7 @@ protected:
     const std::uint32_t all_ = milli();
 };
 
-TEST_F(ProcessorGroups, TheLowestQuotaOfTheEnclosingV2CgroupsApplies) {
+TEST_F(CgroupCpuQuota, TheLowestQuotaOfTheEnclosingV2CgroupsApplies) {
     put("/proc/self/cgroup", "0::/pods/a");
     put("/sys/fs/cgroup/pods/a/cpu.max", "max 100000");
     EXPECT_EQ(milli(), all_);
@@ -38,7 +38,7 @@ TEST_F(ProcessorGroups, TheLowestQuotaOfTheEnclosingV2CgroupsApplies) {
     EXPECT_EQ(milli(), 500u);
 }
 
-TEST_F(ProcessorGroups, AV1QuotaAppliesWhenTheCpuControllerSharesItsHierarchy) {
+TEST_F(CgroupCpuQuota, AV1QuotaIsFoundWhenCpuAndCpuacctAreMountedTogether) {
     for (const std::string controllers : {"cpu,cpuacct", "cpuacct,cpu", "cpu"}) {
         put("/proc/self/cgroup", "5:cpuset:/other\n4:" + controllers + ":/box\n0::/");
         limit_version_1(controllers + "/box", "-1");
@@ -48,20 +48,20 @@ TEST_F(ProcessorGroups, AV1QuotaAppliesWhenTheCpuControllerSharesItsHierarchy) {
     }
 }
 
-TEST_F(ProcessorGroups, FindsAContainersQuotaAtTheRootOfASymlinkedHierarchy) {
+TEST_F(CgroupCpuQuota, FindsAContainersQuotaAtTheRootOfASymlinkedHierarchy) {
     put("/proc/self/cgroup", "4:cpuacct,cpu:/docker/0123");
     limit_version_1("cpu,cpuacct", "20000");
     std::filesystem::create_directory_symlink("cpu,cpuacct", root_.path() + "/sys/fs/cgroup/cpu");
     EXPECT_EQ(milli(), 200u);
 }
 
-TEST_F(ProcessorGroups, TheCpusetAndCpuacctControllersAreNotMistakenForCpu) {
+TEST_F(CgroupCpuQuota, TheCpusetAndCpuacctControllersAreNotMistakenForCpu) {
     put("/proc/self/cgroup", "3:cpuset:/box\n2:cpuacct:/box\n1:cpu:/");
     for (const char* group : {"cpu/box", "cpuset/box", "cpuacct/box"}) limit_version_1(group, "5000");
     EXPECT_EQ(milli(), all_);
 }
 
-TEST_F(ProcessorGroups, ThrottlingCountsAsUtilisationEvenIfTheQuotaWasSetAfterStartup) {
+TEST_F(CgroupCpuQuota, ThrottlingCountsAsUtilisationEvenIfTheQuotaWasSetAfterStartup) {
     put("/proc/self/cgroup", "4:cpu,cpuacct:/pod/box");
     BusyShare share(root_.path());
     // The measurements are hours apart, so that the CPU time of the test itself rounds to zero.

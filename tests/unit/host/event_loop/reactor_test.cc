@@ -62,7 +62,7 @@ TEST(Reactor, DropsThePendingEventsOfASocketThatIsNoLongerWatched) {
     EXPECT_EQ(ears[0].told + ears[1].told, 1) << "both were ready in one turn";
 }
 
-TEST(Reactor, RunsHandlersThatSocketAsioAndTimerHandlersPost) {
+TEST(Reactor, RunsHandlersPostedFromSocketEventsAsioHandlersAndTimers) {
     Reactor reactor;
     Ear ear(reactor);
     std::string order;
@@ -112,7 +112,7 @@ TEST(Reactor, NeverMissesAWakeUpFromAnotherThread) {
     EXPECT_EQ(answered, calls);
 }
 
-TEST(Reactor, AnAlarmThatIsSetTwiceFiresOnceAtTheSecondTime) {
+TEST(Reactor, SettingTheAlarmAgainReplacesItsEarlierDeadline) {
     Reactor reactor;
     const Instant begun = steady_now();
     int rings = 0;

@@ -11,11 +11,11 @@
 namespace ashlar::host {
 namespace {
 
-class Bypass : public testing::Test {
+class PageCacheBypassTest : public testing::Test {
 protected:
     static constexpr std::uint64_t memory_bytes = 64 << 20, block_bytes = 4096;
 
-    Bypass() { bypass.configure(DirectReads::automatic, memory_bytes); }
+    PageCacheBypassTest() { bypass.configure(DirectReads::automatic, memory_bytes); }
     /// Records reads of random blocks within `data_bytes`. Each block is read twice in a row, as in a real request.
     void read(std::uint64_t data_bytes, int blocks = 100'000) {
         for (int n = 0; n < blocks; ++n) {
@@ -28,7 +28,7 @@ protected:
     PageCacheBypass bypass;
 };
 
-TEST_F(Bypass, IsActiveOnlyWhileTheWorkingSetFarExceedsMemory) {
+TEST_F(PageCacheBypassTest, IsActiveOnlyWhileTheWorkingSetFarExceedsMemory) {
     bypass.add_file(10 * memory_bytes);
     read(10 * memory_bytes, 1'000);
     EXPECT_FALSE(bypass.is_active()) << "the first reads miss with any working set";
@@ -40,7 +40,7 @@ TEST_F(Bypass, IsActiveOnlyWhileTheWorkingSetFarExceedsMemory) {
     EXPECT_TRUE(bypass.is_active());
 }
 
-TEST_F(Bypass, EndsForATinyWorkingSet) {
+TEST_F(PageCacheBypassTest, IsSwitchedOffWhenTheWorkingSetBecomesTiny) {
     bypass.add_file(10 * memory_bytes);
     read(10 * memory_bytes);
     ASSERT_TRUE(bypass.is_active());
@@ -48,14 +48,14 @@ TEST_F(Bypass, EndsForATinyWorkingSet) {
     EXPECT_FALSE(bypass.is_active());
 }
 
-TEST_F(Bypass, IsNotUsedWhileMostFilesFitIntoMemory) {
+TEST_F(PageCacheBypassTest, IsNotUsedWhileMostFilesFitIntoMemory) {
     bypass.add_file(10 * memory_bytes);
     read(10 * memory_bytes);
     bypass.remove_file(9 * memory_bytes);
     EXPECT_FALSE(bypass.is_active());
 }
 
-TEST_F(Bypass, TheModesAlwaysAndNeverOverrideTheAutomaticChoice) {
+TEST_F(PageCacheBypassTest, TheModesAlwaysAndNeverOverrideTheAutomaticChoice) {
     bypass.add_file(10 * memory_bytes);
     bypass.configure(DirectReads::always, memory_bytes);
     EXPECT_TRUE(bypass.is_active());

@@ -42,7 +42,7 @@ TEST_F(AuditFileTest, RotationKeepsTheConfiguredNumberOfFiles) {
     EXPECT_FALSE(std::filesystem::exists(folder_ + "/audit.3"));
 }
 
-TEST_F(AuditFileTest, AFullDiskIsReportedAndTheGapIsRecordedLater) {
+TEST_F(AuditFileTest, AFullDiskIsReportedAndTheNumberOfLostLinesIsLoggedLater) {
     const std::string path = folder_ + "/audit";
     std::filesystem::create_symlink("/dev/full", path);
     AuditFile file(path, "n1", std::make_shared<Metrics>(), {});

@@ -37,7 +37,7 @@ TEST(SeedRoutes, ChoosesTheLocalAddressWithARouteToAnotherSeed) {
     EXPECT_TRUE(all.missing().empty());
 }
 
-TEST(SeedRoutes, WithoutARouteChoosesItsOwnSeedAddressOrElseTheFirstAddress) {
+TEST(SeedRoutes, WithoutARouteToAnySeedChoosesItsOwnSeedAddressOrElseItsFirstAddress) {
     SeedRoutes all = routes({{"n1", {"10.1.0.1"}}});
     EXPECT_FALSE(all.find({"n1:7314", "n2:7314"}));
     EXPECT_EQ(all.missing(), std::vector<std::string>{"n2:7314"});
@@ -56,13 +56,13 @@ TEST(SeedRoutes, ChoosesIpv4OrIpv6ByWhichReachesMoreSeeds) {
     EXPECT_EQ(six.best(), "fd01::1");
 }
 
-TEST(SeedRoutes, ALoopbackSeedDoesNotCountAsMissing) {
+TEST(SeedRoutes, ALoopbackSeedIsNotReportedAsUnreachable) {
     SeedRoutes all = routes({{"127.0.0.1", {"127.0.0.1"}}});
     EXPECT_FALSE(all.find({"127.0.0.1:7314"}));
     EXPECT_TRUE(all.missing().empty());
 }
 
-TEST(OwnAddress, TheRouteToALocalAddressStartsAtThatAddress) {
+TEST(OwnAddress, TheSourceAddressForReachingALocalAddressIsThatSameAddress) {
     EXPECT_EQ(address_towards("127.0.0.1"), "127.0.0.1");
     EXPECT_EQ(address_towards("no address"), "");
     for (const std::string& own : machine_addresses()) {

@@ -28,7 +28,7 @@ protected:
     Identity authority_ = make_identity(Role::authority, "authority", nullptr);
 };
 
-TEST_F(PeerTls, MessagesArriveInOrderWithTheNameOfTheCertificate) {
+TEST_F(PeerTls, MessagesArriveInOrderAndCarryTheNameInTheSendersCertificate) {
     PeerNode a(wish(1, "n1", SecurityMode::required, authority_));
     PeerNode b(wish(2, "n2", SecurityMode::required, authority_));
     ASSERT_TRUE(arrives(a, b, link));

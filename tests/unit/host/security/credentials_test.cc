@@ -31,7 +31,7 @@ protected:
     Identity node_ = test::make_identity(Role::node, "n1", &issuing_);
 };
 
-TEST_F(CredentialsTest, OnlyTheCertificatesOwnChainIsSentInOrder) {
+TEST_F(CredentialsTest, TheChainIsBuiltInOrderAndOmitsUnrelatedCertificates) {
     std::string all;
     for (int i = 0; i < 30; ++i)
         all += test::make_identity(Role::authority, "other " + std::to_string(i), &root_).certificate_text();

@@ -104,7 +104,7 @@ TEST_F(HandshakesTest, AChainLargerThanTheSendBufferIsSentCompletely) {
     EXPECT_EQ(pair.ended, "with shop");
 }
 
-TEST_F(HandshakesTest, AStalledClientIsDroppedWhileOthersWait) {
+TEST_F(HandshakesTest, StalledHandshakesAreDroppedToMakeRoomForAWaitingClient) {
     Handshakes all(reactor_, {.places = 2, .places_per_address = 2, .silence = milliseconds(1)});
     std::deque<Pair> silent;
     for (int i = 0; i < 2; ++i) begin(all, silent.emplace_back(reactor_));
@@ -118,7 +118,7 @@ TEST_F(HandshakesTest, AStalledClientIsDroppedWhileOthersWait) {
         EXPECT_NE(pair.ended.find("stalled during its TLS handshake"), std::string::npos) << pair.ended;
 }
 
-TEST_F(HandshakesTest, AStallOfTheEventLoopDoesNotCountAgainstTheClient) {
+TEST_F(HandshakesTest, AClientIsNotDroppedAsStalledBecauseTheEventLoopWasBlocked) {
     Handshakes all(reactor_, {.places = 1, .places_per_address = 1, .silence = milliseconds(400)});
     Pair first(reactor_);
     Pair second(reactor_);

@@ -83,7 +83,7 @@ TEST_F(KeyFilesTest, AKeyFileThatOthersCanReadIsRejected) {
     EXPECT_EQ(read({{"security.bundle", write("node.pem", bundle_, 0400)}}), "node1");
 }
 
-TEST_F(KeyFilesTest, RootMayCheckTheFileOfAnotherUser) {
+TEST_F(KeyFilesTest, AConfigCheckByRootAcceptsAKeyFileOwnedByAnotherUser) {
     if (::geteuid() != 0) GTEST_SKIP() << "only root can give files away";
     constexpr uid_t somebody = 4711;
     const Written settings{{"security.bundle", write("node.pem", bundle_)}};
@@ -108,7 +108,7 @@ TEST_F(KeyFilesTest, AConfigCheckReportsAnUnreadableSystemdCredentialAsNotFound)
               Code::invalid_request);
 }
 
-TEST_F(KeyFilesTest, ACertificateThatOtherNodesWouldRefuseIsRefusedInACluster) {
+TEST_F(KeyFilesTest, ACertificateWithoutTheNodesNameIsRejectedInAClusterButNotOnASingleNode) {
     const Config alone = config_of({{"security.certificate", "company.pem"}, {"node.name", "n1"}});
     const Config config =
         config_of({{"security.certificate", "company.pem"}, {"node.name", "n1"}, {"cluster.initial_size", "3"}});

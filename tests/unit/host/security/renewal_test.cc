@@ -41,7 +41,7 @@ CertificateNote note_at(int days, int at, const RenewalAdvice& advice) {
     return note_of(for_days(days), for_days(days), advice, WallTime{0} + microseconds(at * day.us));
 }
 
-TEST(Renewal, IsDueInTheLastThirdOfTheValidityButAtMostAMonthEarly) {
+TEST(CertificateRenewal, IsDueInTheLastThirdOfTheValidityPeriodButAtMost30DaysBeforeExpiry) {
     EXPECT_FALSE(note_at(30, 0, of_company).is_problem);
     EXPECT_EQ(note_at(30, 19, of_company).text, "") << "its authority renews it by itself";
     EXPECT_TRUE(note_at(30, 20, of_company).is_problem);
@@ -53,7 +53,7 @@ TEST(Renewal, IsDueInTheLastThirdOfTheValidityButAtMostAMonthEarly) {
     EXPECT_EQ(note_at(30, 0, of_ashlar).text, "");
 }
 
-TEST(Renewal, TheAdviceGivesCompleteCommandsAndFileNames) {
+TEST(CertificateRenewal, TheAdviceGivesCompleteCommandsAndFileNames) {
     const std::string own = note_at(30, 29, of_ashlar).text;
     expect_part(own, "`ashlar cert node n1 --renew`");
     expect_part(own, "/etc/ashlar/node.pem");
@@ -63,7 +63,7 @@ TEST(Renewal, TheAdviceGivesCompleteCommandsAndFileNames) {
     EXPECT_EQ(of_company.for_client("web").find("ashlar cert"), std::string::npos);
 }
 
-TEST(Renewal, TheAdviceNamesTheCaIfItExpiresFirst) {
+TEST(CertificateRenewal, TheAdviceNamesTheCaIfItExpiresFirst) {
     const Identity authority = test::make_identity(Role::authority, "ours", nullptr, 20);
     for (const bool is_own : {true, false}) {
         const Identity node = test::make_identity(Role::node, "n1", &authority, is_own ? 10 : 365);
@@ -77,7 +77,7 @@ TEST(Renewal, TheAdviceNamesTheCaIfItExpiresFirst) {
     }
 }
 
-class Changed : public ::testing::Test {
+class RenewedCertificate : public ::testing::Test {
 protected:
     std::shared_ptr<const TlsKeys> keys(std::vector<std::string> addresses, const Identity& of) const {
         const Identity own = *Identity::issue({Role::node, "ashlar", "n1", std::move(addresses), 30}, &of);
@@ -86,7 +86,7 @@ protected:
     Identity authority_ = test::make_identity(Role::authority, "ours", nullptr);
 };
 
-TEST_F(Changed, ARenewalThatDropsAddressesListsThemWithTheCommandToRestoreThem) {
+TEST_F(RenewedCertificate, AddressesThatARenewalDroppedAreLoggedWithTheCommandThatRestoresThem) {
     const auto before = keys({"n1", "10.0.0.1", "fd00::1"}, authority_);
     const KeyChange change = change_of(*before, *keys({"n1", "10.0.0.2"}, authority_), of_ashlar);
     expect_part(change.told, "this node has a new certificate issued by 'ours', valid until ");
@@ -96,7 +96,7 @@ TEST_F(Changed, ARenewalThatDropsAddressesListsThemWithTheCommandToRestoreThem) 
     EXPECT_EQ(change_of(*before, *before, of_ashlar).told, "");
 }
 
-TEST_F(Changed, TheLogOfARenewalNamesTheAddedAndRemovedCas) {
+TEST_F(RenewedCertificate, TheLogOfARenewalNamesTheAddedAndRemovedCas) {
     const Identity next = test::make_identity(Role::authority, "next", nullptr);
     const KeyChange change = change_of(*keys({}, authority_), *keys({}, next), of_ashlar);
     expect_part(change.told, "certificates from the CA 'next' (valid until ");

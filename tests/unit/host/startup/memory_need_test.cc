@@ -53,7 +53,7 @@ TEST(MemoryNeed, SumsBuffersPeerQueuesAndTlsAndWarnsAboveTheLimit) {
               std::string::npos);
 }
 
-TEST(MemoryNeed, DefaultsFittedToASmallLimitCauseNoWarningInAClusterOf320Nodes) {
+TEST(MemoryNeed, DefaultsLoweredForASmallMemoryLimitCauseNoWarningWith320Nodes) {
     for (const auto& [mode, share] : {std::pair{"off", 1355u}, {"required", 1355u}, {"off", 1024u}, {"off", 400u}}) {
         auto config = Config::make(kernel_schema(), {{"cluster.initial_size", "320", "command line", false},
                                                      {"security.mode", mode, "command line", false}});
@@ -66,7 +66,7 @@ TEST(MemoryNeed, DefaultsFittedToASmallLimitCauseNoWarningInAClusterOf320Nodes) 
     }
 }
 
-TEST(MemoryNeed, AnEngineDeclaresWhichOfItsSettingsAreMemory) {
+TEST(MemoryNeed, EngineSettingsDeclaredAsMemoryAreCountedAndLoweredToFitTheLimit) {
     static constexpr SettingSpec settings[]{{"pool", SettingType::bytes, "100 MiB", 1, 1 << 30, nullptr, "A pool."},
                                             {"pages", SettingType::bytes, "200 MiB", 1, 1 << 30, nullptr, "A cache."},
                                             {"file", SettingType::bytes, "900 MiB", 1, 1 << 30, nullptr, "A file."}};

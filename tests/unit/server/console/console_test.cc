@@ -275,7 +275,7 @@ TEST(ConsoleTraffic, EachTimeIntervalCountsOnlyItsOwnRequests) {
     EXPECT_EQ(history.points_until(Instant{seconds(2'000).us}, requests).back().reads, 0u);
 }
 
-TEST(ConsoleTimes, PackedLatenciesTakeOneBytePerBucketAndStayAccurate) {
+TEST(ConsoleLatencies, ALatencyHistogramPacksIntoOneBytePerBucketWithLittleError) {
     LatencyCounts counts{};
     counts[0] = 100'000;
     counts[3] = 900;

@@ -39,7 +39,7 @@ TEST_F(MirrorTarget, AcceptsWritesOnlyFromAMirrorWithAnUnexpiredLease) {
     EXPECT_EQ(refusal(mirror(0, WallTime{node_.now.wall.us - 1})), Code::conflict);
 }
 
-TEST_F(MirrorTarget, RejectsAMirrorFromBeforeAFailoverEvenAfterBecomingATargetAgain) {
+TEST_F(MirrorTarget, RejectsWritesFromAPreFailoverMirrorEvenAfterTheTableBecomesATargetAgain) {
     alter({{"mirror-target", "true"}});
     const port::Table promoted = alter({{"promoted", "true"}});
     EXPECT_FALSE(promoted.mirror_target);
@@ -55,7 +55,7 @@ TEST_F(MirrorTarget, RejectsAMirrorFromBeforeAFailoverEvenAfterBecomingATargetAg
     EXPECT_EQ(alter({{"mirror-target", "false"}}).mirror_term, 0u) << "a downgrade must be possible again";
 }
 
-TEST(MirrorRole, AMirrorTermThatTheCallerSuppliesIsIgnored) {
+TEST(MirrorRole, ACallerCannotSetTheTermThatFencesOffOldMirrors) {
     port::Table table;
     table.mirror_target = true;
     table.mirror_term = 7;
@@ -76,7 +76,7 @@ std::int64_t lag_s_at_100(const std::vector<ShareProgress>& shares, int steady_s
     return lag ? lag->us / 1'000'000 : -1;
 }
 
-TEST(MirrorLag, IsThatOfTheSlowestKeyRangeAndUnknownWhileARangeHasNoProgress) {
+TEST(MirrorLag, EqualsTheLagOfTheSlowestKeyRangeAndIsUnknownUntilEveryRangeReportsProgress) {
     EXPECT_EQ(lag_s_at_100({}), -1);
     EXPECT_EQ(lag_s_at_100({share_at("1/2", 98)}), -1);
     EXPECT_EQ(lag_s_at_100({share_at("1/2", 98), share_at("2/2", 0)}), -1);

@@ -65,7 +65,7 @@ TEST(SyncTimes, OnlySyncsOfTheCommitLogThreadAreMeasured) {
     EXPECT_EQ(times.so_far().sum_us, found.sum_us + 2'000);
 }
 
-TEST(DescriptorCount, TheDirectCountAndTheFallbackBothCountTheOpenDescriptors) {
+TEST(DescriptorCount, TheKernelsCountAndTheFallbackListingBothMatchTheOpenFileDescriptors) {
     DescriptorCount count;
     const std::uint64_t before = count.now();
     EXPECT_EQ(count.counted(), before);
@@ -86,7 +86,7 @@ TEST(MetricText, WritesSecondsAndEscapesLabels) {
     EXPECT_EQ(text.text(), "# HELP m_total Help.\n# TYPE m_total counter\nm_total{a=\"b\"} 3\nm_total 4\n");
 }
 
-TEST(CounterMetrics, ValuesOfAMetricAreAdjacentAndUndescribedCountersKeepTheirNames) {
+TEST(CounterMetrics, SamplesOfOneMetricAreGroupedAndCountersWithoutHelpBecomePluginValues) {
     host::Metrics meter;
     host::PortCounters(meter, "clients").closed("idle").add(2);
     meter.metric("ashlar_connections_closed_total_later", "Sorts between the two, if labels count.", "front_b");
@@ -174,7 +174,7 @@ protected:
     StatusFacts status_;
 };
 
-TEST_F(ReadinessTest, IsNotReadyOnlyIfCutOffFromTheMajorityAndRefusingRequests) {
+TEST_F(ReadinessTest, AnIsolatedNodeIsNotReadyOnlyIfItAlsoHasToRefuseRequests) {
     nodes(1, 0);
     EXPECT_TRUE(readiness_of(status_, false).ready);
     status_.refused_tables = {"default"};
@@ -188,7 +188,7 @@ TEST_F(ReadinessTest, IsNotReadyOnlyIfCutOffFromTheMajorityAndRefusingRequests) 
     EXPECT_TRUE(readiness_of(status_, false).ready) << "cut off, but one node is enough for its tables";
 }
 
-TEST_F(ReadinessTest, IsNotReadyWhileStoppingWithoutARingOrAsADuplicate) {
+TEST_F(ReadinessTest, ANodeIsNotReadyWhileItIsStoppingHasNoRingOrDuplicatesAnotherNode) {
     nodes(1, 0);
     EXPECT_FALSE(readiness_of(status_, true).ready);
     status_.serves_requests = false;

@@ -55,8 +55,8 @@ private:
     bool omits_;
 };
 
-/// Simulates a process that is killed before disk call number `killed_at`. Later directory syncs never reach the disk.
-/// If they did and failed, the disk would not let the next process repeat them successfully.
+/// Simulates a process that is killed before disk call number `killed_at`. Later directory syncs are not passed on to
+/// the FaultyDisk, because after a failed sync that disk would make the next process's sync fail too.
 class KilledDisk final : public Disk {
 public:
     KilledDisk(sim::FaultyDisk& disk, std::uint64_t killed_at) : disk_(disk), killed_at_(killed_at) {
@@ -382,7 +382,7 @@ TEST_P(EngineConversion, RejectsACopyWithMissingOrAlteredEntries) {
     }
 }
 
-TEST_P(EngineConversion, AnInterruptedConversionMustBeFinishedFirst) {
+TEST_P(EngineConversion, AnInterruptedConversionMustBeFinishedBeforeAnotherCanBegin) {
     StoppedNode node(source_, 10);
     node.disk->judge([&node](const sim::Call& call) -> std::optional<Code> {
         const bool is_replacing = node.reached.contains(ConversionHost::Stage::replacing);
@@ -403,7 +403,7 @@ TEST_P(EngineConversion, AnInterruptedConversionMustBeFinishedFirst) {
 
 TEST(EngineConversions, ACorruptSSTableFailsTheConversionAndSuggestsAScrub) {
     StoppedNode node("lsm", 3000);
-    node.expect_complete();  // The start writes the commit log to SSTables.
+    node.expect_complete();  // Opening the engine flushes the commit log to SSTables.
     const auto files = node.disk->files();
     const auto table =
         std::ranges::find_if(files, [](const std::string& file) { return file.starts_with("engine/table-"); });

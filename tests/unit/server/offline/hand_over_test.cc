@@ -26,7 +26,7 @@ std::string file(const std::string& path, mode_t mode) {
     return path;
 }
 
-class HandOver : public testing::Test {
+class GiveToUserTest : public testing::Test {
 protected:
     void SetUp() override {
         if (::geteuid() != 0) GTEST_SKIP() << "needs root";
@@ -34,7 +34,7 @@ protected:
     host::test::Scratch root_;
 };
 
-TEST_F(HandOver, TheDirectoryIsCreatedAndItsContentsChangeOwner) {
+TEST_F(GiveToUserTest, TheDirectoryIsCreatedAndItsContentsChangeOwner) {
     const std::string data = root_ / "parent/data";
     ASSERT_TRUE(give_directory(data, node));
     EXPECT_EQ(owner(data), node);
@@ -49,7 +49,7 @@ TEST_F(HandOver, TheDirectoryIsCreatedAndItsContentsChangeOwner) {
     EXPECT_EQ(owner(other), 0U) << "what the node has laid there leads to nothing of others";
 }
 
-TEST_F(HandOver, TheDirectoryMayBeALinkButNotADanglingOne) {
+TEST_F(GiveToUserTest, TheDataDirectoryMayBeASymbolicLinkUnlessTheLinkIsDangling) {
     std::filesystem::create_directory(root_ / "disk");
     std::filesystem::create_directory_symlink(root_ / "disk", root_ / "data");
     ASSERT_TRUE(give_directory(root_ / "data", node));
@@ -59,7 +59,7 @@ TEST_F(HandOver, TheDirectoryMayBeALinkButNotADanglingOne) {
     EXPECT_FALSE(std::filesystem::exists(root_ / "disk"));
 }
 
-TEST_F(HandOver, OnlyPrivateFilesInTheFolderChangeOwner) {
+TEST_F(GiveToUserTest, OnlyPrivateFilesInsideTheGivenDirectoryChangeOwner) {
     std::filesystem::create_directory(root_ / "etc");
     const std::string key = file(root_ / "etc/node.pem", 0600);
     const std::string open = file(root_ / "etc/ca.crt", 0644);
@@ -73,7 +73,7 @@ TEST_F(HandOver, OnlyPrivateFilesInTheFolderChangeOwner) {
     EXPECT_EQ(owner(elsewhere), 0U);
 }
 
-TEST_F(HandOver, AUserMayBeGivenByNameOrByNumericId) {
+TEST_F(GiveToUserTest, AUserMayBeGivenByNameOrByNumericId) {
     EXPECT_EQ(*user_of("root"), 0U);
     EXPECT_EQ(*user_of("4711"), node);
     EXPECT_FALSE(user_of("no-such-user"));

@@ -35,7 +35,7 @@ std::uint64_t counted(const server::SlowLogResponse& response) {
     return sum;
 }
 
-TEST(SlowHistory, AFloodOfSlowRequestsIsBoundedAndKeepsItsMainCauseAndEarlierEntries) {
+TEST(SlowHistory, AFloodOfSlowRequestsUsesBoundedSpaceAndHidesNeitherItsCauseNorEarlierRequests) {
     History history;
     history.add(at_ms(0), entry_of(0, 7, 11));
     for (std::uint64_t i = 0; i < 10'000; ++i) history.add(at_ms(60'000), entry_of(i, 3, 500));
@@ -48,7 +48,7 @@ TEST(SlowHistory, AFloodOfSlowRequestsIsBoundedAndKeepsItsMainCauseAndEarlierEnt
     EXPECT_EQ(all.slowest.back().ago, seconds(61));
 }
 
-TEST(SlowHistory, AGroupShowsItsSlowestRequestAndIsOmittedOnceItIsTooOld) {
+TEST(SlowHistory, AGroupOfSlowRequestsShowsItsSlowestAndIsOmittedOnceItIsTooOld) {
     History history;
     history.add(at_ms(0), entry_of(1, 3, 20));
     history.add(at_ms(1000), entry_of(1, 3, 90));
@@ -75,7 +75,7 @@ TEST(SlowHistory, ASearchByTraceIdReturnsItsRequestExactlyOnce) {
     EXPECT_TRUE(of_last(history, at_ms(100), seconds(60), {0, 31}).groups.empty());
 }
 
-TEST(ClientNames, EqualClientsShareANumberAndAnEvictedNumberNamesNoOtherClient) {
+TEST(ClientNames, TheSameClientGetsTheSameNumberAndAnEvictedNumberIsNotReused) {
     request::ClientNames names;
     const port::User first{{}, "10.0.0.1"}, same{{}, "10.0.0.1"};
     const std::uint32_t number = names.number_of(first);
@@ -86,14 +86,15 @@ TEST(ClientNames, EqualClientsShareANumberAndAnEvictedNumberNamesNoOtherClient) 
     EXPECT_EQ(names.name_of(names.number_of(first)).address, "10.0.0.1");
 }
 
-/// Begins a turn at `ms`, and returns the milliseconds for which the previous turn and the previous sleep stalled.
+/// Begins an iteration of the event loop at `ms`. Returns for how many milliseconds the loop stalled during the
+/// previous iteration and during the sleep after it.
 std::pair<std::int64_t, std::int64_t> turn(host::StallWatch& watch, std::int64_t ms) {
     if (!watch.begin_turn(at_ms(ms))) return {0, 0};
     const auto found = watch.look_back(at_ms(ms));
     return {(found[0].ended - found[0].began).us / 1000, (found[1].ended - found[1].began).us / 1000};
 }
 
-TEST(StallWatch, DistinguishesIdleTimeFromALongTurnAndALateWakeUp) {
+TEST(StallWatch, DistinguishesIdleTimeFromALongLoopIterationAndFromALateWakeUp) {
     using Lengths = std::pair<std::int64_t, std::int64_t>;
     host::StallWatch watch;
     EXPECT_EQ(turn(watch, 0), Lengths(0, 0));

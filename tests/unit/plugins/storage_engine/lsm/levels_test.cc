@@ -40,7 +40,8 @@ protected:
 };
 
 TEST_F(Levels, TheUpperLevelsStayASmallFractionOfTheLastLevelAtAnyDataSize) {
-    // 5,500 keys just overflow level 1, and 20,000 level 2. With fixed level sizes, the data would be stored twice.
+    // 5,500 keys slightly exceed the size of level 1, and 20,000 keys that of level 2. With fixed level sizes, these
+    // amounts of data would be stored twice.
     for (const std::uint64_t keys : {2'000u, 5'500u, 20'000u}) {
         for (const char letter : {'a', 'b', 'c'}) write(keys, letter);
         expect_proportional_levels();
@@ -68,7 +69,7 @@ TEST_F(Levels, AddingLevelsMovesSSTablesDownWithoutRewritingThem) {
 }
 
 /// An LSM tree whose data is all in level 3 or deeper, with the levels 0 to 2 empty.
-class DrainedLevels : public Levels {
+class EmptyUpperLevels : public Levels {
 protected:
     static constexpr std::uint64_t keys = 20'000;
 
@@ -85,7 +86,7 @@ protected:
         tuning.l0_compact_tables = 8;
         tuning.level_base_bytes = 128 << 10;
     }
-    /// Puts tombstones for every so many keys into one SSTable of level 0.
+    /// Removes one key in every `step`, and leaves the tombstones in one SSTable of level 0.
     void remove_every(std::uint64_t step) {
         for (std::uint64_t n = 0; n < keys; n += step) ASSERT_TRUE(fine(put(spread(n), kit::text("key-", n), "X")));
         ASSERT_TRUE(fine(sync()));
@@ -110,13 +111,13 @@ protected:
     }
 };
 
-TEST_F(DrainedLevels, TombstonesReachTheirValuesInSmallCompactions) {
+TEST_F(EmptyUpperLevels, TombstonesArePurgedInCompactionsThatEachRewriteOnlyPartOfTheLastLevel) {
     remove_every(50);
     for (const std::int64_t now : {10, 20, 30}) EXPECT_LT(purge(WallTime{now}), bytes(last_level()) / 4);
     expect_purged(50);
 }
 
-TEST_F(DrainedLevels, AFewTombstonesWaitADayBeforeTheyCauseARewrite) {
+TEST_F(EmptyUpperLevels, AFewTombstonesTriggerARewriteOfTheLastLevelOnlyAfterADay) {
     remove_every(5'000);
     for (const std::int64_t now : {10, 20, 30}) purge(WallTime{now});
     EXPECT_GT(bytes(last_level() - 1), 0) << "the tombstones are waiting above their values";
@@ -124,7 +125,7 @@ TEST_F(DrainedLevels, AFewTombstonesWaitADayBeforeTheyCauseARewrite) {
     expect_purged(5'000);
 }
 
-TEST_F(Levels, ALevelThatOnlyWastesSpaceYieldsToLevel0BeforeWritesSlowDown) {
+TEST_F(Levels, Level0CompactionTakesPriorityOverShrinkingOversizedLevelsSoWritesStayFast) {
     tuning.level_ratio = 2;
     ASSERT_TRUE(fine(open()));
     for (const char letter : {'a', 'b'}) write(40'000, letter);
@@ -138,7 +139,7 @@ TEST_F(Levels, ALevelThatOnlyWastesSpaceYieldsToLevel0BeforeWritesSlowDown) {
     for (int flushes = 0; flushes < 10; ++flushes) {
         while (fact("frozen_memtables") == 0) ASSERT_TRUE(fine(put(spread(++written), "new", "c")));
         ASSERT_TRUE(fine(sync()));
-        // Maintenance has time for the flush and for one compaction.
+        // Run the maintenance only until the flush and one compaction have finished.
         for (const std::int64_t before = fact("compactions"); fact("compactions") == before;) {
             auto work = engine->maintain(64 << 10, {});
             if (work == nullptr) break;
@@ -148,7 +149,7 @@ TEST_F(Levels, ALevelThatOnlyWastesSpaceYieldsToLevel0BeforeWritesSlowDown) {
     }
 }
 
-TEST_F(Levels, ReshapingDoesNotBeginWithoutRoomForItsOutput) {
+TEST_F(Levels, OversizedLevelsAreNotCompactedWhileTheDiskLacksSpaceForTheOutput) {
     for (const char letter : {'a', 'b'}) write(20'000, letter);
     tuning.l0_compact_tables = 8;
     tuning.level_base_bytes = 64 << 20;
