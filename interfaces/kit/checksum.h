@@ -13,7 +13,7 @@
 
 namespace ashlar::kit {
 
-/// Whether to hash with AVX2. XXH3 uses vector instructions only for inputs of more than 240 bytes.
+/// Whether an input of this size should be hashed with AVX2. XXH3 uses vector instructions only above 240 bytes.
 inline bool is_for_avx2([[maybe_unused]] std::size_t bytes) {
 #ifdef __x86_64__
     return bytes > 240 && __builtin_cpu_supports("avx2");

@@ -58,7 +58,7 @@ public:
         }
     }
 
-    /// Walks on until `count` members have been met, or all of them.
+    /// Continues the walk until it has visited `count` members, or all members if there are fewer.
     void extend(std::size_t count) {
         count = std::min(count, able_);
         met_.reserve(count);
@@ -81,7 +81,8 @@ private:
 
     const Ring& ring_;
     MemberIndex index_;
-    std::vector<unsigned char> passed_;  ///< Which members to skip. The extra last element stands for non-members.
+    /// Which members to skip. The extra last element is for nodes that are not members.
+    std::vector<unsigned char> passed_;
     std::size_t claim_;
     std::size_t claims_left_;
     std::size_t able_ = 0;

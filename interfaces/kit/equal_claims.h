@@ -1,4 +1,5 @@
-// Rings whose partitions all have the same size. Only such a ring can have its partitions doubled.
+// Helpers for rings whose partitions all have the same size. Only in such a ring can the number of partitions be
+// doubled.
 #pragma once
 
 #include <bit>

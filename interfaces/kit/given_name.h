@@ -6,7 +6,8 @@
 
 namespace ashlar::kit {
 
-/// Returns the part of such a name before its number. `datacentre` is empty if the cluster has no named data centres.
+/// Returns the prefix of an autoscaled node's name, such as "east-". `datacentre` is empty if the cluster has no named
+/// data centres.
 inline std::string given_name_begins(std::string_view datacentre) {
     return std::string(datacentre.empty() ? "node" : datacentre) + "-";
 }

@@ -11,8 +11,9 @@
 
 namespace ashlar::kit {
 
-/// Each vector has one element for each member. Numbers begin at 0 and follow the order of the members. Racks and
-/// machines of different data centres have different numbers, and a member without a machine has a number of its own.
+/// The numbers of each member's data centre, rack and machine, indexed like Ring::members. Numbers begin at 0, in order
+/// of first appearance. Racks and machines of different data centres have different numbers, and a member that names no
+/// machine has a machine number of its own.
 struct MemberSites {
     std::vector<std::uint32_t> datacentre, rack, machine;
     std::uint32_t datacentres = 0, racks = 0, machines = 0;
@@ -48,7 +49,8 @@ private:
         return true;
     }
 
-    /// Gives equal members the same number, and returns how many numbers there are.
+    /// Numbers the members so that those that compare equal share a number. Stores each member's number in `out`, and
+    /// returns the count of distinct numbers.
     template <class Hash, class Equal>
     static std::uint32_t number(std::size_t members, std::vector<std::uint32_t>& out, Hash hash_of, Equal equal) {
         constexpr std::uint32_t empty = ~std::uint32_t{0};

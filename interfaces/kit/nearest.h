@@ -30,7 +30,8 @@ inline std::string nearest(std::string_view typed, const std::vector<std::string
     std::string out;
     std::size_t least = edits_max + 1;
     for (const std::string& word : known) {
-        if (typed.size() >= word.size() + least) continue;  // This bounds the cost of very long input.
+        // Skips words that cannot be closer, which keeps very long input cheap.
+        if (typed.size() >= word.size() + least) continue;
         if (const std::size_t far = edit_distance(typed, word); far < least) {
             least = far;
             out = word;

@@ -71,8 +71,8 @@ inline std::string written_seconds(std::int64_t seconds) {
     return out.empty() ? "0s" : out;
 }
 
-/// Formats a duration for people, with less precision the longer it is: "90 s", "5 min", "2 h 10 min" or "3 days". It
-/// is rounded down, and is given in seconds if it is shorter than `minutes_from`.
+/// Formats a duration for people, with less precision the longer it is: "90 s", "5 min", "2 h 10 min" or "3 days". The
+/// result is rounded down. Durations of fewer than `minutes_from` seconds are shown in seconds.
 inline std::string approximate_seconds(std::int64_t seconds, std::int64_t minutes_from = 120) {
     if (seconds < minutes_from) return std::to_string(seconds) + " s";
     if (seconds < 7200) return std::to_string(seconds / 60) + " min";

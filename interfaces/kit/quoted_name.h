@@ -62,7 +62,7 @@ inline std::string quoted_name(std::string_view name) {
 
 /// Returns the name between the first and the last quote of a text such as "node 'n1' from 10.0.0.4", or an empty
 /// string if there is none. It reverses quoted_name(), and also reads the unescaped names that earlier releases wrote
-/// into the history.
+/// into the cluster's change history.
 inline std::string unquoted_name(std::string_view text) {
     const std::size_t first = text.find('\''), last = text.rfind('\'');
     if (first == last) return {};

@@ -29,9 +29,9 @@ struct SigningCa {
     std::string name;
     std::string serial;
     std::string issuer;
-    /// If true, only a revocation that names an issuer can match this CA. A CA that numbers its certificates from 1 may
-    /// give a client the CA's own serial number. Revoking that client must not revoke the CA, which would lock out the
-    /// whole cluster.
+    /// If true, this CA is revoked by serial number only if the revocation also names the issuer. The reason is that a
+    /// CA that numbers its certificates from 1 may give a client the same serial number as its own. Revoking that
+    /// client must not revoke the CA too, which would lock out the whole cluster.
     bool needs_issuer = false;
     bool operator==(const SigningCa&) const = default;
 };
@@ -40,9 +40,9 @@ struct SigningCa {
 struct CertificateId {
     std::string name;
     std::string serial;  ///< In hexadecimal.
-    std::string issuer;  ///< In the form of issuer_key() in host/security/certificate.h.
-    /// The first common name, if the certificate has several. Earlier releases took it as the user name, so existing
-    /// revocations may refer to it.
+    std::string issuer;  ///< The issuer's name, as issuer_key() in host/security/certificate.h formats it.
+    /// The first common name, if the certificate has several. Earlier releases used that name as the user name, so
+    /// existing revocations may refer to it.
     std::string first_name{};
     std::vector<SigningCa> chain{};  ///< The CAs from the certificate's issuer towards the root.
     bool is_token = false;           ///< This is a bearer token, and `serial` is its ID.
@@ -86,7 +86,8 @@ struct Revocation {
         const View ends = next();
         const auto [end, bad] = std::from_chars(ends.data(), ends.data() + ends.size(), out.ends_s);
         out.issuer_hash = entry;
-        // The groups of a serial number that is written with colons must not be mistaken for an expiry time.
+        // An expiry must be "0" or have more than eight digits. Otherwise a serial number that is written with colons,
+        // such as 0A:12, would be read as the serial number 0A with the expiry 12.
         const bool has_end = bad == std::errc{} && end == ends.data() + ends.size() && (ends == "0" || ends.size() > 8);
         const bool is_good = kind == "serial" && !out.serial.empty() && (ends.empty() || has_end) &&
                              (entry.empty() || entry.size() == 16);

@@ -24,7 +24,7 @@ inline constexpr EntryHead serial_head{0xd5449cb9, 1};
 /// A Paxos ballot: a leader's right to order the writes of one partition. A replica that has promised a ballot accepts
 /// nothing under a lower one.
 struct SerialBallot {
-    Epoch term;  ///< The epoch of the cluster metadata.
+    Epoch term;  ///< The epoch of the cluster metadata in which the ballot was created.
     std::uint64_t round = 0;
     NodeId node;
     auto operator<=>(const SerialBallot&) const = default;
@@ -77,25 +77,28 @@ inline void append_serial_record(Bytes& records, const SerialRecord& record) {
 
 /// A decoded entry, whose views point into the encoded bytes. A default value stands for a key without an entry.
 struct SerialEntry {
-    /// The limit for times, rounds and steps. It is far above any clock, and far below an overflow.
+    /// The upper limit for `time`, `ballot.round` and `step`. No clock reaches it, and values below it cannot overflow.
     static constexpr std::int64_t number_max = std::int64_t{1} << 62;
 
     SerialBallot ballot;     ///< The ballot under which the entry was stored.
-    std::uint64_t step = 0;  ///< Orders the entries of one ballot.
+    std::uint64_t step = 0;  ///< Of two entries with the same ballot, the one with the higher step is newer.
     bool has_value = false;
     View value;
     WallTime time{0};
     WallTime expires{0};
-    std::uint64_t writer = 0;      ///< The node field of the version's dot.
-    WallTime forgotten{0};         ///< The newest time_of() among the requests dropped from this entry.
-    WallTime forgotten_repeat{0};  ///< Like `forgotten`, but only for records that were `repeated`.
+    /// A hash of the request that wrote this version. It serves as the node ID in the version's dot.
+    std::uint64_t writer = 0;
+    /// The creation time of the newest request whose SerialRecord has been dropped from this entry.
+    WallTime forgotten{0};
+    WallTime forgotten_repeat{0};  ///< Like `forgotten`, but counts only the dropped records of retried requests.
     View records;
 
     std::size_t record_count() const { return records.size() / SerialRecord::bytes; }
     Dot dot() const { return Dot{Actor{NodeId{writer}, 0, 0}, static_cast<std::uint64_t>(time.us)}; }
     /// Whether the entry is a tombstone or has expired by `now`.
     bool is_over(WallTime now) const { return !has_value || (expires.us != 0 && expires <= now); }
-    /// Returns the latest time in the entry. Once is_over() holds, the entry may be purged when this time has passed.
+    /// Returns the latest of the entry's write time, its expiry and the creation times of its requests. A deleted or
+    /// expired entry may be purged once the tombstones of this time may be.
     WallTime last_time() const {
         WallTime out = std::max({time, expires, forgotten});
         for (std::size_t i = 0; i < record_count(); ++i)

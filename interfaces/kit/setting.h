@@ -25,7 +25,8 @@ using ByteCount = std::uint64_t;
 /// The values of settings as users type them, by setting name.
 using SettingTexts = std::map<std::string, std::string>;
 
-/// Settings up to this release (0.3.0) are stored and sent in fields of their own, later ones as (name, text) pairs.
+/// Settings introduced up to this release (0.3.0) are stored and sent as dedicated fields. Later settings are stored
+/// and sent as (name, text) pairs.
 inline constexpr std::uint32_t last_with_fields = 300;
 
 /// When a setting may be set, and whether exports include it.

@@ -47,8 +47,8 @@ inline bool is_name(View name) {
            std::ranges::none_of(name, is_odd);
 }
 
-/// Parses and formats one type of setting. If read() fails, `out` is unspecified, and wrong() returns the end of the
-/// error message.
+/// Parses and formats one type of setting. If read() fails, `out` is unspecified, and wrong() returns the reason as the
+/// end of a sentence, such as "must be true or false".
 template <class T>
 struct Form;
 
@@ -212,8 +212,8 @@ std::uint32_t newest_setting(const Setting<Owner> (&rows)[count], const std::typ
     return out;
 }
 
-/// Parses the texts into `owner`, which may be partly changed after a failure. `sign` precedes the setting's name in an
-/// error message.
+/// Parses the texts into the settings struct `owner`, which may be partly changed after a failure. An error message
+/// puts the prefix `sign`, such as "--", before the setting's name.
 template <class Owner, std::size_t count>
 Result<void> apply_texts(const Setting<Owner> (&rows)[count], const SettingTexts& texts,
                          std::type_identity_t<Owner>& owner, View sign = {}) {
@@ -240,8 +240,8 @@ inline std::string listed(const SettingTexts& texts) {
     return out;
 }
 
-/// Calls put(name, value) for each JSON member of the setting. A value is a bool, a number, a string, a list or a map
-/// of numbers.
+/// Calls put(name, value) for each JSON member that represents the setting. Most settings have one member. A value is a
+/// bool, a number, a string, a list or a map of numbers.
 template <class Owner, class Put>
 void json_of(const Setting<Owner>& row, const std::type_identity_t<Owner>& owner, Put put) {
     std::string name(row.name);

@@ -21,11 +21,11 @@ inline constexpr std::size_t fallback_nodes = 16;
 /// Indices into Ring::members.
 using MemberOrder = std::vector<std::size_t>;
 
-/// Orders the members of a data centre so that its racks or its machines take turns. Only members that can hold data
-/// count.
+/// Orders the members of a data centre round-robin by rack or by machine: the first member of each, then the second of
+/// each, and so on. Members that cannot hold data are ignored.
 class Turns {
 public:
-    /// `group` has the number of each member's rack or machine, and `groups` is the count of those numbers.
+    /// `group` gives each member's rack number or machine number, and `groups` is how many racks or machines there are.
     Turns(const Ring& ring, const MemberSites& sites, std::span<const std::uint32_t> group, std::uint32_t groups)
         : sites_(sites), group_(group), groups_(groups) {
         for (std::size_t i = 0; i < ring.members.size(); ++i) {
@@ -34,8 +34,8 @@ public:
         }
     }
 
-    /// Sorts `met`, the members of one data centre that a walk has met so far, so that racks or machines alternate.
-    /// Returns only the prefix that cannot change as the walk goes on. `met` must not be empty.
+    /// Sorts `met`, the members of one data centre that the walk around the ring has visited so far, round-robin by
+    /// rack or machine. Returns only the prefix that further members cannot change. `met` must not be empty.
     MemberOrder certain(const MemberOrder& met) const {
         std::vector<std::uint32_t> seen(groups_.size());
         std::vector<std::pair<std::uint32_t, std::size_t>> turns;
@@ -64,9 +64,9 @@ private:
     std::vector<Group> groups_;
 };
 
-/// Continues `walk` until the first `length` members of each data centre are certain, or all of them if it has fewer.
-/// Returns the members of each data centre, with the data centres in the order in which they were met. With `by_racks`,
-/// the racks of a data centre take turns; otherwise its members are in clockwise order.
+/// Continues `walk` until further members could no longer change the first `length` members of any data centre. Returns
+/// one list of members for each data centre, in the order in which the walk reached the data centres. With `by_racks`,
+/// each list is ordered round-robin by rack, and otherwise clockwise.
 inline std::vector<MemberOrder> walk_datacentres(const Ring& ring, ClockwiseWalk& walk, std::size_t length,
                                                  bool by_racks) {
     const MemberSites sites(ring.members);
@@ -102,7 +102,7 @@ inline MemberOrder short_clockwise(const Ring& ring, Token token, std::uint32_t 
     ClockwiseWalk walk(ring, token);
     walk.extend(replicas + fallback_nodes);
     if (walk.is_complete()) return walk.met();
-    // If no machine occurs twice, the kernel will not reorder these members.
+    // The kernel reorders the list if two members share a machine. Only in that case must the walk go further.
     std::vector<std::uint32_t> machines;
     for (const std::size_t member : walk.met())
         if (ring.members[member].machine != 0) machines.push_back(ring.members[member].machine);

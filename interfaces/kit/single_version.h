@@ -41,7 +41,8 @@ private:
     static constexpr std::size_t actors_max = 8;
     static constexpr unsigned has_expiry = 4, has_request = 8;
     struct Seen {
-        std::uint64_t node, life;  ///< `life` is Actor::incarnation in the high 32 bits, Actor::slice in the low.
+        /// `life` has the writer's incarnation in its high 32 bits, and its slice (an epoch) in the low 32 bits.
+        std::uint64_t node, life;
         std::uint64_t base;
         bool is_before(const Seen& other) const { return node != other.node ? node < other.node : life < other.life; }
     };

@@ -33,7 +33,7 @@ struct TableSettings {
     bool operator==(const TableSettings&) const = default;
 };
 
-/// Do not reorder these rows: formats 100 and 300 store the settings in this order (docs/internals/disk.md).
+/// Do not reorder these rows: metadata formats 100 and 300 store the settings in this order (docs/internals/disk.md).
 inline constexpr Setting<TableSettings> table_settings[] = {
     {"replicas", &TableSettings::replication, 100,
      "Replication factor: a number, or one per data centre (east=3,west=2). Changing it moves data"},
@@ -79,8 +79,8 @@ inline constexpr View mirror_records_table = "ashlar-mirrors";
 
 static_assert(member_count<TableSettings>() == std::size(table_settings), "a member without a row");
 
-/// Returns the settings of a new table for which nothing was specified. The node that creates it fills in its own
-/// defaults.
+/// Returns table settings in which nothing is specified. The node that creates the table replaces these placeholder
+/// values with its own defaults.
 inline TableSettings unsaid_table() {
     TableSettings out;
     out.replication.replicas = 0;

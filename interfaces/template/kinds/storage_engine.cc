@@ -123,7 +123,8 @@ public:
         return std::make_shared<MapSnapshot>(entries_, alive_);
     }
 
-    /// Scans all entries once after the node has permitted a purge of tombstones. Until then, expired values stay.
+    /// Starts a clean-up of all entries if the node has allowed tombstones to be purged and no snapshot is open.
+    /// Expired values stay in the map until such a clean-up.
     std::unique_ptr<Work> maintain(std::uint64_t, WallTime now) noexcept override {
         if (allowed_.empty() || alive_.use_count() > 1) return nullptr;
         return std::make_unique<CleanUp>(*this, now);
@@ -176,7 +177,8 @@ private:
     /// Stores an entry. An empty entry removes the key.
     void put(const Key& key, Bytes entry) {
         if (entries_.use_count() > 1) entries_ = std::make_shared<Entries>(*entries_);
-        // Orders this write after the reads of any thread that has released a snapshot.
+        // Another thread may just have released its snapshot of this map. The fence ensures that its reads are complete
+        // before the map is changed.
         std::atomic_thread_fence(std::memory_order_acquire);
         const auto held = entries_->find(key);
         if (held != entries_->end()) {
@@ -213,7 +215,7 @@ private:
     std::uint64_t capacity_bytes_;
     std::shared_ptr<Entries> entries_ = std::make_shared<Entries>();
     std::shared_ptr<const void> alive_ = std::make_shared<char>();  ///< Each snapshot holds a reference.
-    std::vector<Retirement> allowed_;                               ///< The permits to purge tombstones.
+    std::vector<Retirement> allowed_;  ///< The node's pending requests to purge tombstones.
     std::uint64_t bytes_ = 0;
     Sequence applied_ = 0;
 };

@@ -24,7 +24,7 @@ std::string clipped(View text, std::size_t most = 1000) {
 
 constexpr View abridged_mark = " more lines in the audit log)";
 
-/// Returns the summary of a change for the history. The audit log gets all of its lines.
+/// Returns the one-line summary of a change for the cluster's change history. Only the audit log gets all lines.
 std::string history_text(const std::vector<std::string>& lines) {
     const std::string first = clipped(lines.front(), 950);
     return lines.size() == 1 ? first : kit::text(first, " (and ", lines.size() - 1, abridged_mark);
@@ -87,7 +87,8 @@ void Audit::learned(const ledger::Agreed& before, const ledger::Agreed& now) {
     if (before.epoch().value == 0) return;
     const ledger::State& here = changes_.state();
     const bool is_next = now.epoch().value == before.epoch().value + 1;
-    // Whether the history lacks the description of some changes, in whole or in part.
+    // The change history is incomplete if it was cleared, or if it has dropped changes that this node has not seen. In
+    // that case the difference between the two versions of the metadata is logged instead.
     bool is_incomplete = !before.history.empty() && (now.history.empty() ? undecided_.empty()
                                                                          : now.history.size() == ledger::history_max &&
                                                                                before.epoch() < now.history[0].epoch);

@@ -33,7 +33,8 @@ public:
     /// Makes an operator's change to the cluster metadata auditable. It wraps `edit` to add the change and its author
     /// to the cluster's history, and wraps the completion callback `then` to log the outcome.
     void follow(const port::Turn& turn, const port::AdminRequest& request, Edit& edit, ledger::Changes::Then& then);
-    /// Logs the new changes in `now` that other members made, and this node's own whose outcome was still unknown.
+    /// Logs the changes that the new cluster metadata `now` adds to `before`. A change that this node proposed is
+    /// skipped if its completion callback has yet to run, because that callback logs it.
     void learned(const ledger::Agreed& before, const ledger::Agreed& now);
     /// Logs an admin call that does not change the cluster metadata.
     void asked(const port::User& user, View what);
@@ -44,7 +45,7 @@ public:
     void follows(Instant now, const port::Request& changes);
     /// Logs a change of a node's security configuration, which has no user.
     void configured(View what);
-    /// Logs "USER from ADDRESS " followed by `what`, unless the same line was logged in the last 24 hours.
+    /// Logs a line such as "'ann' from 10.0.0.4 " plus `what`, unless the same line was logged in the last 24 hours.
     void daily(Instant now, View kind, const port::User& user, View what);
 
     void pump(Instant now) {
@@ -57,7 +58,7 @@ private:
         std::string user;
         std::uint64_t times = 0;  ///< The number of repetitions since the line was last written.
     };
-    /// The lines of one kind that were written in the last minute.
+    /// The audit lines of one kind that were written in the last minute, kept so that repetitions are only counted.
     struct Repeated {
         View kind;
         View left_out_words;

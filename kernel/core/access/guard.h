@@ -23,7 +23,7 @@ struct OwnSecurity {
     kit::CertificateId certificate{};
     kit::Names revoked{};      ///< security.revoked, which adds to the revocations in the cluster metadata.
     bool audit_fails = false;  ///< security.audit_file cannot be written.
-    /// The certificates that other nodes have presented, by node name. Only these show the nodes' CA chains.
+    /// The certificates that other nodes have presented, by node name. They are the only source of their CA chains.
     std::map<std::string, kit::CertificateId> nodes{};
 };
 
@@ -51,7 +51,7 @@ public:
     }
     /// Makes the full check. Returns nothing if the request may proceed.
     std::optional<port::Failure> judge(const Now& now, const port::Request& request, std::size_t position);
-    /// Charges the keys in a change feed page to the table's separate rate limit for watches and change feeds.
+    /// Counts the keys of a change feed page against the rate limit that the table has for watches and change feeds.
     void charge(TableId table, std::size_t keys);
     /// Checks an admin call. Fails with not_authorized.
     Result<void> admit(const Now& now, const port::User& user, const port::Need& need);
@@ -68,9 +68,9 @@ public:
     const Audit& audit() const { return audit_; }
 
 private:
-    /// An extra bit in a user's mask of missing permissions. It is set if the table has a rate limit.
+    /// A flag that is stored among a user's missing permissions if the table has a rate limit, so that lets() fails.
     static constexpr kit::Rights limited = 0x80;
-    /// An extra bit that is set in every user's mask. It sends audited scans past lets() to judge(), which logs them.
+    /// A flag that every user lacks and that audited scans need, so that lets() fails for them and judge() logs them.
     static constexpr kit::Rights audited = 0x40;
     static constexpr kit::Rights reads = kit::right::read | limited, writes = kit::right::write | limited;
     /// The permissions for each port::Call. put_if and increment also need `read`, because they reveal stored data.
@@ -89,7 +89,8 @@ private:
     }
     Result<void> check_certificate(const Now& now, const port::User& user);
     void cache_permissions(const port::User& user);
-    /// Rejects or counts a call whose user is missing the permissions `lacks`. `what` describes it for the error.
+    /// Handles a call whose user lacks the permissions `lacks`: rejects it if access is restricted, and otherwise only
+    /// counts it. `what` describes the call for the error message.
     template <class What>
     Result<void> lacking(const Now& now, const port::User& user, kit::Rights lacks, const port::Table* table,
                          What what);
@@ -108,9 +109,10 @@ private:
     std::map<std::string, std::vector<kit::Rights>> lacks_;
     struct RateLimit {
         std::uint32_t per_second;
-        std::int64_t used_until_ns;  ///< Earlier requests have used up the budget until this time.
-        /// The same for watches and change feeds. They have a separate budget of the same size, so that they cannot
-        /// cause writes to be rate-limited.
+        /// Each request advances this time. New requests are rejected while it is in the future.
+        std::int64_t used_until_ns;
+        /// Like `used_until_ns`, but for watches and change feeds. They have a separate budget of the same size, so
+        /// that they cannot cause writes to be rate-limited.
         std::int64_t followed_until_ns = used_until_ns;
     };
     std::map<TableId, RateLimit> limits_;

@@ -15,7 +15,7 @@ namespace ashlar::access {
 class UnnamedUses {
 public:
     /// Counts a request without a grant. `table` is 0 for a cluster permission. Returns true if the request should be
-    /// logged: it is the first, comes from a different address, or follows the last logged one by an hour.
+    /// logged, which is when it is the first of its kind, its address has changed, or none was logged for an hour.
     bool count(Instant now, const port::User& user, TableId table, kit::Rights right);
     void connected(Instant now, const std::string& user);
     /// Forgets the uses for which is_over(user, table, right) returns true.

@@ -19,7 +19,8 @@ struct CutRing {
     Ring ring;
     std::vector<std::uint64_t> bytes;  ///< The size of one copy of each partition, or empty if none was reported.
 };
-/// Splits each partition at the tokens reported by the member with the most data in it, as others may be incomplete.
+/// Splits each partition into pieces of similar data size. The split points come from the member that holds the most
+/// data in the partition, because the copies of other members may be incomplete.
 CutRing cut_by_data(const Ring& ring, const std::vector<MeasuredNode>& measured);
 
 /// Splits the partitions of a ring at these ascending tokens. The pieces are left unassigned, so that the partitioner

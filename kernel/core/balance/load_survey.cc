@@ -17,7 +17,8 @@ constexpr std::uint64_t large_partition = 4;
 
 }  // namespace
 
-/// Returns this node's load per partition. Large partitions are split, and the first piece gets all their requests.
+/// Returns this node's load per partition. A large partition is reported as several pieces. Requests are not counted
+/// per piece, so all of them are attributed to the first piece.
 std::vector<wire::PartitionLoad> LoadSurvey::loads() const {
     const std::vector<wire::PartitionLoad> loads = catalogue_.loads().loads();
     std::vector<Token> firsts;

@@ -98,8 +98,8 @@ private:
                     span.stage = goes_on ? port::MoveStage::switched : port::MoveStage::stable;
                     if (!goes_on) span.towards = port::RingSpan::wanted;
                 }
-                // Fall back to the old replicas if the comparison is stuck. A move that a later plan has superseded
-                // must wait for the comparison instead, because its new replicas may already have served reads.
+                // If the comparison is stuck, return the partition to its old replicas. That is not allowed if a later
+                // plan has superseded this move, because the new replicas may already have served reads.
                 else if (span.towards == port::RingSpan::wanted && (give_up_joint_ || !all_up(holders)))
                     span.stage = port::MoveStage::stable;
                 return;
@@ -112,8 +112,9 @@ private:
         }
     }
 
-    /// Whether every table keeps a replica that is not force-removed after this step. If not, the step would abandon
-    /// the table's only copies. A table that has already lost all its replicas does not block the last step.
+    /// Whether every table will have a replica that is not force-removed after this step. If not, the step would
+    /// abandon the table's only copies. If all current replicas are force-removed too, there is nothing left to lose,
+    /// and the step to the target ring is allowed.
     bool keeps_all_copies(const port::RingSpan& span) {
         const bool is_last_step = span.towards == port::RingSpan::wanted;
         const auto stranded = std::ranges::find_if(placements_, [&](ring::Placement* placement) {
@@ -165,7 +166,7 @@ private:
                    [term](const MemberReport& report) { return report.joint_proven >= term; });
     }
 
-    /// Whether the rebalancing can end, which removes the leaving members. They must first deliver all their hints.
+    /// Whether the rebalancing can end. That removes the leaving members, so they must have delivered all their hints.
     bool can_end() {
         std::set<NodeId> leaving;
         Epoch last;
@@ -185,7 +186,8 @@ private:
 
     bool is_dead(NodeId node) const { return std::ranges::binary_search(state_.move.dead, node); }
 
-    /// Whether each old and new replica of the token, unless force-removed, reports a `progress` of at least span.term.
+    /// Whether all old and new replicas of the token report an epoch of at least span.term in the field `progress`.
+    /// Force-removed nodes are ignored.
     bool owners_have_reached(const port::RingSpan& span, Token token, Epoch MemberReport::*progress) const {
         for (const ring::Placement* placement : placements_)
             for (const std::size_t layout : {std::size_t{span.layout}, state_.move.next_of(span)})

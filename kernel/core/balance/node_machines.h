@@ -30,7 +30,7 @@ public:
 
 protected:
     const ledger::Agreed& agreed() const { return changes_.state().agreed; }
-    /// Returns the members of the target ring that report this machine, although the ring records another.
+    /// Returns the members whose gossip names this machine, although the target ring records a different one for them.
     std::vector<NodeId> misplaced_on(View machine) const;
 
     const ledger::Changes& changes_;

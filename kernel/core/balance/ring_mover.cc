@@ -18,7 +18,8 @@ namespace {
 constexpr Duration look_pause = milliseconds(250);
 /// The minimum interval between progress reports, because hints come and go constantly under load.
 constexpr Duration report_pause = milliseconds(50);
-/// A partition whose old and new replicas are not verified in sync within this time stops writing to the new ones.
+/// If the rebalancing makes no progress for this long, partitions that write to both old and new replicas return to
+/// their old replicas.
 constexpr Duration joint_longest = seconds(60);
 /// The list of waiting nodes must be stable for this long, so that nodes that start together are added together.
 constexpr Duration gather = seconds(5);

@@ -183,7 +183,8 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
     request.current = &current;
     request.loads = edit.loads;
     request.replicas = neighbours_of(tables);
-    // An edit has weights when it relieves a full disk, which matters more than spreading the replicas over racks.
+    // The edit has weights only if it is meant to relieve a full disk. That takes priority over spreading the replicas
+    // across racks, so the partitioner is then called directly.
     auto ring = edit.weights.empty()
                     ? ring::plan_over_racks(partitioner, replicator, widest_replication(tables), request)
                     : partitioner.plan(request);
@@ -198,15 +199,16 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
     WantedRing out{std::move(*ring), edit.replication, edit.dead, 0, std::move(*named), replicators.name_of("")};
     out.machines = edit.machines;
     std::ranges::sort(out.dead);
-    // Plans have odd IDs, and cancellations have even IDs (ring_cancel.cc).
+    // Plans have odd IDs, which keeps them distinct from the even IDs of cancellations (ring_cancel.cc).
     out.plan = plan_number(state, out);
     return out;
 }
 
 namespace {
 
-/// Drops the earlier rings that no partition uses or is moving to. If a partition has advanced since such a ring was
-/// planned (`steps` is the epoch of the last advance), its members may hold hints, and so stay on as leaving members.
+/// Drops the earlier rings that no partition uses or is moving to. `steps` is the epoch in which a partition last
+/// advanced. If that was after a dropped ring was planned, the ring's members may have received writes and hold hints,
+/// so they are added to `move.leaving`.
 void drop_unused(port::RingMove& move, Epoch steps) {
     for (std::size_t at = move.former.size(); at-- > 0;) {
         const auto uses = [at](const port::RingSpan& span) { return span.layout == at || span.towards == at; };
@@ -241,15 +243,15 @@ void remember_replication(port::RingMove& move, const port::Table& table) {
     }
 }
 
-/// Writes the name of the default replicator into every ring that has none, because the nodes' configuration may change
-/// later.
+/// Records the name of the configured replicator in rings that name none, since the configuration may change later.
 void name_replicators(ledger::Agreed& state, const std::string& usual) {
     if (!state.replicator.empty()) return;
     state.replicator = usual;
     for (port::FormerRing& former : state.move.former) former.replicator = usual;
 }
 
-/// Updates a moving range when a new plan replaces the ring it was moving to. `overtaken` is that ring's new index.
+/// Updates a moving range when a new plan replaces its target ring. `overtaken` is the index of the replaced ring in
+/// RingMove::former, and `gives_up` is true if the new plan force-removes a node.
 void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
     const bool was_read_there = span.stage == port::MoveStage::switched || span.towards != port::RingSpan::wanted;
     if (!was_read_there && !gives_up) {
@@ -261,8 +263,8 @@ void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
     if (gives_up) span.stage = port::MoveStage::joint;
 }
 
-/// Returns, for each range, the ring whose replicas serve its reads. Rings are identified by epoch, because indices
-/// shift when rings are dropped. With `undoes_switches`, ranges that read from new replicas report their old ring.
+/// Returns, for each range, the ring whose replicas serve its reads. A ring is identified by its epoch, because its
+/// index can change. With `undoes_switches`, ranges that already read from new replicas report their old ring.
 std::vector<Epoch> rings_being_read(const ledger::Agreed& state, bool undoes_switches) {
     const port::RingMove& move = state.move;
     std::vector<Epoch> out;

@@ -13,7 +13,7 @@ struct UnservedTable {
     std::string why;
 };
 
-/// Returns the first table whose consistency levels can be served in `now` but not in `then`.
+/// Returns the first table whose consistency levels the ring `now` can satisfy, but the ring `then` cannot.
 std::optional<UnservedTable> unserved_then(const PlacedTables& now, const PlacedTables& then);
 
 /// Returns the names of the tables that no node of the ring stores, because none of their data centres has a node.

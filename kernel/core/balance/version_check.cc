@@ -36,8 +36,8 @@ Result<void> VersionCheck::all_can_read(const RingEdit& edit) const {
     std::vector<NodeId> older = below(protocol_of_moves, edit), unheard;
     // A member of unknown version is assumed to support rebalancing if one is already in progress.
     const ledger::Agreed& agreed = changes_.state().agreed;
-    // The same holds if this node has stored the versions of other members. It does that only after reaching all of
-    // them, so a member without a stored version joined later, which itself took a rebalancing.
+    // It is also assumed to if this node has stored any member's version. Versions are first stored when all members
+    // have been reached, so a member without one has joined since then, and joining is a rebalancing.
     const bool has_notes = std::ranges::any_of(changes_.state().addresses,
                                                [](const ledger::Address& noted) { return noted.protocol != 0; });
     std::erase_if(older, [&](NodeId node) {

@@ -9,7 +9,7 @@ namespace {
 /// The bytes per second allowed at maximum throttling. The rate doubles for each `doubling_milli` of less pressure.
 constexpr std::uint64_t rate_least = 2 << 20;
 constexpr std::uint32_t doubling_milli = 64;
-/// Background work that has paused for `rest_after` starts at this pressure, and speeds up from there.
+/// After a pause of `rest_after`, background work restarts throttled at this pressure, and speeds up from there.
 constexpr std::uint32_t pressure_at_rest = 400;
 constexpr Duration rest_after = seconds(2);
 
@@ -52,9 +52,9 @@ Duration Throttle::pause_after(Instant now, std::uint64_t cost, std::uint32_t pr
     return free_at_ - now;
 }
 
-/// A window counts as quiet if background work was light or ran at its minimum rate, or if latency was lower than the
-/// current estimate. Counting the minimum rate lets the estimate follow the traffic during a long rebalancing. The
-/// estimate is the 33rd percentile of the p99s of recent quiet windows, so it falls faster than it rises.
+/// Updates the estimate of the undisturbed latency, which is the 33rd percentile of the p99s of recent quiet windows. A
+/// window is quiet if background work was light, or if its latency was below the estimate. It is also quiet if the work
+/// ran at its minimum rate, so that the estimate can follow the traffic during a long rebalancing.
 void QuietLevel::pump(Instant now, std::uint64_t cost, bool has_yielded) {
     has_yielded_ = has_yielded_ && has_yielded;
     const Duration lasted = now - window_began_;

@@ -1,10 +1,10 @@
 // Decides how fast background work may run, so that clients do not notice it.
 //
-// The node learns the quiet p99 latency of its reads and of its writes from the periods in which it does little
-// background work. It then steers a single number, the pressure, so that fewer than 1% of the client requests are
-// slower than their quiet level plus the allowed slowdown: every slow request raises the pressure, and a period without
-// any lowers it. Each kind of background work turns the pressure into pauses with a Throttle. Without clients there is
-// no pressure, and even the highest pressure leaves a minimum rate, so the work always finishes. Plain values, for one
+// The node measures the baseline p99 latency of its reads and of its writes while it does little background work. A
+// request is *slow* if it takes longer than that baseline plus the allowed slowdown. The node adjusts one number, the
+// *pressure*, so that fewer than 1% of the requests are slow: slow requests raise it, and a period without any lowers
+// it. Each kind of background work turns the pressure into pauses with a Throttle. Without clients there is no
+// pressure, and even the highest pressure leaves a minimum rate, so the work always finishes. Plain values, for one
 // thread.
 //
 // Source of the quantile tracking: H. Robbins and S. Monro, "A Stochastic Approximation Method", 1951.
@@ -18,7 +18,7 @@
 
 namespace ashlar::base {
 
-/// Spaces out the steps of one kind of background work. The unit of cost is one byte sent to another node.
+/// Spaces out the steps of one kind of background work. Work is measured as a *cost*, in bytes sent or equivalent.
 class Throttle {
 public:
     static constexpr Duration no_guarantee{INT64_MAX};
@@ -39,7 +39,7 @@ private:
 class QuietLevel {
 public:
     void add(Duration took) { window_.add(took.us); }
-    /// Ends the current window if it is long enough. `cost` is the total of all background work so far, and
+    /// Ends the current measurement window if it is long enough. `cost` is the total of all background work so far, and
     /// `has_yielded` tells whether that work has been running at about its minimum rate since the last call.
     void pump(Instant now, std::uint64_t cost, bool has_yielded);
     /// Returns the undisturbed p99 latency, or 0 until enough requests have been measured.
@@ -87,7 +87,8 @@ public:
         return Duration{static_cast<std::int64_t>(bytes * 1'000'000 / guaranteed_rate_)};
     }
 
-    /// Returns how strongly background work must yield to clients, in thousandths. It is 0 if there are no clients.
+    /// Returns the pressure: how much background work must slow down for clients, in thousandths. It is 0 without
+    /// clients.
     std::uint32_t pressure_milli() const { return pressure_; }
     Duration quiet_p99(Request kind) const { return kinds_[static_cast<std::size_t>(kind)].quiet.p99(); }
 

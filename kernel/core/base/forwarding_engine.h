@@ -1,4 +1,4 @@
-// A storage engine that passes every call on to another one. Whoever stands before an engine overrides what it changes.
+// A storage engine that passes every call on to another engine. A wrapper derives from it and overrides some calls.
 #pragma once
 
 #include <memory>

@@ -14,7 +14,7 @@ bool reads_newest_format(const ledger::State& state, const ClusterView& view, No
 bool should_be_compact(const ledger::State& state, const ledger::Agreed& next, const ClusterView& view,
                        std::uint64_t least) {
     if (next.ring.members.size() * next.ring.claims.size() < least) return false;
-    // If the format is in use, all members can read it, as nodes that cannot are never added (node/readable_state.h).
+    // If this format is already in use, all members can read it, because node/readable_state.h keeps other nodes out.
     if (state.agreed.is_compact) return true;
     const auto reads = [&](const Member& member) {
         return std::ranges::binary_search(next.move.dead, member.node) || reads_newest_format(state, view, member.node);

@@ -38,10 +38,12 @@ std::optional<ledger::Recovery> recovery_in(const ledger::Agreed& held, View val
 
 bool has_split(const ledger::Agreed& held, const ledger::Agreed& offered) {
     const auto [own, other] = std::ranges::mismatch(held.recoveries, offered.recoveries);
-    // `offered` lacks a recovery that `held` has. That is a split, unless `offered` is older than the recovery.
+    // If `offered` lacks a recovery from a lost majority that `held` has, the cluster has split, unless `offered`
+    // simply dates from before that recovery.
     if (own != held.recoveries.end()) return other != offered.recoveries.end() || offered.epoch() > own->after;
     if (other == offered.recoveries.end() || held.epoch() <= other->after) return false;
-    // This node's metadata advanced without the recovery in `offered`. That is a split only if it removed a survivor.
+    // `offered` has a recovery that `held` lacks, and `held` has changed since. The cluster has split only if `held`
+    // has removed a node that took part in that recovery.
     return std::ranges::any_of(other->survivors, [&held](NodeId node) {
         return held.member(node) == nullptr || std::ranges::binary_search(held.move.dead, node);
     });

@@ -14,7 +14,7 @@
 
 namespace ashlar::consensus {
 
-/// The epochs and table IDs that are skipped after a lost majority: more than the removed nodes can have used.
+/// After a lost majority, this many epochs and table IDs are skipped: more than the removed nodes can have used.
 inline constexpr std::uint32_t recovery_leap = 65'536;
 
 /// The error that a node returns to clients and operators once it has been force-removed after a lost majority.
@@ -32,11 +32,11 @@ bool leaves_no_majority(const std::vector<NodeId>& voters, const std::vector<Nod
 /// loss of their majority. Returns the epoch that `next` must get.
 Epoch record_recovery(const ledger::Agreed& held, std::vector<NodeId> dead, std::uint32_t leap, ledger::Agreed& next);
 
-/// Returns the recovery from a lost majority that the proposal `value` makes, if any. Other proposals are not decoded.
+/// If the proposed metadata `value` recovers from a lost majority, returns its record of that recovery.
 std::optional<ledger::Recovery> recovery_in(const ledger::Agreed& held, View value);
 
-/// Whether the two versions of the metadata come from parts of one cluster that have force-removed each other. A node
-/// that has `held` must then reject `offered`, whatever its epoch.
+/// Whether this node's metadata (`held`) and another node's (`offered`) come from two parts of one cluster that have
+/// force-removed each other. This node must then reject `offered`, whatever its epoch.
 bool has_split(const ledger::Agreed& held, const ledger::Agreed& offered);
 
 }  // namespace ashlar::consensus

@@ -15,7 +15,7 @@ public:
 
     explicit SendBudget(std::size_t bytes_per_window) : bytes_per_window_(bytes_per_window) {}
 
-    /// Charges a message of any size, or returns false if this window's budget is used up until renewed().
+    /// Counts a message against the budget. Returns false if the budget is used up, which it stays until renewed().
     bool try_charge(Instant now, std::size_t bytes) {
         if (now >= renewed_) {
             renewed_ = now + window;

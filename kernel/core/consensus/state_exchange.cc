@@ -96,7 +96,7 @@ void Consensus::receive_state(const port::Turn& turn, NodeId from, View bytes) {
     learn(turn, std::move(*agreed), std::nullopt, [](const port::Turn&, const Result<void>&) {});
 }
 
-/// Announces a decision to all members. Voters that already have the value get only its ballot, which saves traffic.
+/// Announces a decision to all members. To save traffic, voters that already have the value get only the ballot number.
 void Consensus::announce_decision(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now,
                                   const Decision& decision) {
     std::set<NodeId> all;

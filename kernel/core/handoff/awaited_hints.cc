@@ -6,7 +6,7 @@ namespace ashlar::handoff {
 namespace {
 
 constexpr Duration ask_every = milliseconds(200);
-/// A member that is still unknown to gossip after this long is assumed to be down.
+/// A member of which gossip has brought no news after this long is assumed to be down.
 constexpr Duration heard_within = seconds(10);
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace {
 /// has to be truncated (host::cluster_parts).
 constexpr std::string_view single_kinds[] = {"partitioner", "replicator", "failure_detector", "storage_engine"};
 
-/// Maps each of the single_kinds to the "NAME VERSION" of its plugin.
+/// Maps each plugin kind in `single_kinds` to the "NAME VERSION" that the node's plugin list has for it.
 std::map<std::string_view, std::string_view> single_parts(std::string_view parts) {
     auto out = values_of(parts);
     std::erase_if(out, [](const auto& part) { return std::ranges::count(single_kinds, part.first) == 0; });

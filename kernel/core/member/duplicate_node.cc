@@ -15,7 +15,7 @@ constexpr std::uint32_t rises_enough = 3;
 /// previous run, because a node that stopped before its cluster formed can keep its incarnation. After the warm-up, a
 /// higher heartbeat must come from another process.
 constexpr std::uint64_t warm_up_rounds = 30;
-/// After the warm-up, another process has this node's ID if peers report a higher heartbeat this many times.
+/// After the first `warm_up_rounds`, this many reports of a higher heartbeat show that a duplicate process runs.
 constexpr std::uint64_t namesake_counts = 3;
 constexpr std::int64_t quiet_rounds = 60;
 /// A process with this node's ID is assumed to have stopped after this many gossip rounds without a sign of it.
@@ -67,14 +67,15 @@ void Members::Impl::about_self(const port::Turn& turn, NodeId from, const wire::
         ++duplicate.rises;
         send_to_duplicate(turn, entry, true);
     }
-    // A higher heartbeat may be late gossip from before a restart. Only a duplicate process keeps raising it.
+    // A later incarnation proves that there is a duplicate process. A higher heartbeat does so only if it keeps rising,
+    // because it may be delayed gossip from before a restart.
     if (!same_incarnation || duplicate.rises >= rises_enough || schedule.overtaken >= namesake_counts)
         note_duplicate(entry, entry.incarnation, false, now);
     if (same_incarnation) overtake(entry.heartbeat, is_elsewhere(entry) ? moved_lead : 1);
 }
 
-/// Handles what a peer's digest says about this node, and adopts the heartbeat if it is higher. It is not adopted if
-/// another process may have written the peer's copy of the entry, because that copy's address must be checked first.
+/// Handles the item about this node in a peer's digest, and adopts its heartbeat if that is higher. If another process
+/// may have written the peer's copy of the entry, the heartbeat is ignored until the full entry shows its address.
 void Members::Impl::about_self(const wire::HeartbeatMark& mark) {
     const wire::RosterEntry& self = roster.self;
     if (mark.incarnation != self.incarnation) return;
@@ -118,7 +119,8 @@ std::string Members::Impl::duplicate_problem() const {
                      "directory so that it becomes a new node");
 }
 
-/// Returns the highest later incarnation that peers report for this node, or 0 unless half of those that are up do so.
+/// Returns the highest incarnation that peers report for this node, if at least half of the live peers report one that
+/// is later than the current one. Otherwise returns 0.
 std::uint32_t Members::Impl::newer_incarnation() const {
     if (later_incarnations.empty()) return 0;
     const auto there = std::count_if(roster.peers.begin(), roster.peers.end(),

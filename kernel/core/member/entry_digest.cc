@@ -47,7 +47,7 @@ wire::GossipDigest entry_digest(const Roster& roster, Random& random) {
 wire::GossipDelta answer_entry_digest(const Roster& roster, const std::vector<wire::RosterMark>& marks,
                                       Random& random) {
     const std::vector<Peer>& peers = roster.peers;
-    // What the digest says about each element of `peers`, and finally about this node. Null if it omits the node.
+    // The digest's item for each element of `peers`, followed by its item for this node. Null if there is none.
     std::vector<const wire::RosterMark*> told(peers.size() + 1);
     for (const wire::RosterMark& mark : marks) {
         if (mark.node == roster.self.node)
@@ -57,7 +57,7 @@ wire::GossipDelta answer_entry_digest(const Roster& roster, const std::vector<wi
     }
     wire::GossipDelta out;
     EntryBudget budget(out);
-    // A digest of the maximum size may have omitted nodes that its sender knows.
+    // If the digest is full, it may be truncated, so the sender may know a node that the digest omits.
     const bool whole = marks.size() < marks_max;
     const auto offer = [&](const wire::RosterEntry& entry, const wire::RosterMark* mark) {
         if (mark == nullptr ? whole : newer(entry, *mark)) budget.add(entry);

@@ -73,7 +73,7 @@ MergedHeartbeats merge_heartbeats(Roster& roster, const std::vector<wire::Heartb
         peer->news = mark.heartbeat - mark.news_age;
         peer->held = std::min(peer->held, peer->news);
         peer->advanced = peer->heard = peer->checked = now;
-        // The peer counts as alive only when its heartbeat rises twice, since one rise may be old news of a dead node.
+        // One rise of the heartbeat may be old news of a dead node, so only the second proves that the peer is alive.
         if (peer->is_marked) peer->proven = true;
         peer->is_marked = true;
         out.advanced.push_back(peer);

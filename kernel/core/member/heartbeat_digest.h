@@ -35,7 +35,7 @@ struct HeartbeatAnswer {
     wire::GossipDelta entries;
     wire::GossipDelta heartbeats;
 };
-/// Builds the response to a digest. If not all entries fit, it prefers nodes that one side does not know at all.
+/// Builds the response to a digest. If not all entries fit, nodes that are unknown to one side have priority.
 HeartbeatAnswer answer_heartbeat_digest(const Roster& roster, const std::vector<wire::HeartbeatMark>& marks,
                                         Random& random);
 

@@ -10,17 +10,17 @@
 namespace ashlar::member {
 namespace {
 
-/// An incompatible node counts as stopped if it has not contacted this node for this many gossip rounds. While it runs,
-/// it gossips with its seeds and with the members that it remembers, though not in every round.
+/// An incompatible node counts as stopped if it has not contacted this node for this many gossip rounds. A running node
+/// contacts its seeds and the members that it remembers, but not in every round, hence the margin.
 constexpr std::int64_t refused_rounds = 15;
-/// A peer is calm if its heartbeat has risen within `calm_rounds` gossip rounds and nothing else was heard about it. To
-/// save CPU time, a large cluster recomputes the state of a calm peer only once in `sweep_ticks` ticks.
+/// To save CPU time, a large cluster recomputes a peer's state only once in `sweep_ticks` ticks if the peer's heartbeat
+/// has risen within the last `calm_rounds` gossip rounds and no other evidence about it has arrived.
 constexpr std::int64_t calm_rounds = 2;
 constexpr std::uint64_t sweep_ticks = 32;
 /// In a large cluster, only a failed peer's neighbours in ID order normally report it. In case they do not, any node
 /// reports the peer once its own detector has found it down for this many gossip rounds and no other node agrees.
 constexpr std::int64_t unconfirmed_rounds = 10;
-/// At least this many nodes report a failed peer, because the swim detector waits longer without three confirmations.
+/// At least this many nodes report a failed peer, because the swim detector is slower with under three confirmations.
 constexpr std::uint32_t accusers_least = 4;
 
 }  // namespace

@@ -13,7 +13,7 @@ constexpr Duration late_answers = seconds(2);
 constexpr Duration relay_longest = seconds(10);
 /// The limit on probes per gossip round, for each of probe_doubtful(), probe_overdue() and probe_for_detector().
 constexpr std::size_t looks_max = 16;
-/// A heartbeat is overdue after this many rounds. Among a thousand nodes, about one in 100,000 arrives that late.
+/// A heartbeat is overdue after this many gossip rounds. With 1,000 nodes, about one heartbeat in 100,000 is that late.
 constexpr std::int64_t overdue_rounds = 4;
 
 }  // namespace

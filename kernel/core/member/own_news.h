@@ -16,7 +16,7 @@ public:
     void observe(const wire::RosterEntry& self);
     /// Publishes a new version of the entry with the next heartbeat, even if nothing has changed.
     void refresh() { is_pending_ = true; }
-    /// Raises the heartbeat by one. With `always`, this heartbeat and the next publish a new version of the entry.
+    /// Raises the heartbeat by one. With `always`, this heartbeat and the next count as changes of the entry.
     void beat(wire::RosterEntry& self, bool always);
 
 private:

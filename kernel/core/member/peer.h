@@ -19,14 +19,15 @@ struct PeerRecord {
     Instant taken;                 ///< When the entry arrived.
     Opinion own;                   ///< The opinion of this node's failure detector alone.
     std::vector<NodeId> accusers;  ///< The live nodes that report the peer as failed, sorted.
-    /// Whether the peer has sent its entry to this node directly. The next two fields have the time and the heartbeat.
+    /// Whether the peer has sent its entry to this node directly. The next two fields record when, and with what
+    /// heartbeat.
     bool spoken = false;
     Instant spoken_at;
     std::uint64_t spoken_beat = 0;
     ClockLead clock;
     Instant questioned;  ///< When this node last asked the peer to confirm a relayed entry.
 
-    /// Whether the peer has restarted since this incarnation, so that a process which reports it is outdated.
+    /// Whether `incarnation` is from before the peer's latest known restart, so that messages carrying it are outdated.
     bool is_outdated(std::uint32_t incarnation) const;
     void speaks(std::uint64_t heartbeat, Instant now);
 };
@@ -42,11 +43,11 @@ struct Peer {
     std::uint64_t held = 0;       ///< The version of the entry that this node holds.
     Instant advanced;             ///< When `heartbeat` last rose.
     Instant heard;                ///< The time of the last message or higher heartbeat.
-    Instant checked;  ///< When the detector last got a sign of life, or when the peer was last probed for lack of one.
+    Instant checked;  ///< The time of the last sign of life, or of the last probe sent because none had come.
     std::unique_ptr<PeerRecord> record;
     std::uint32_t incarnation = 0;
-    PeerState state = PeerState::alive;    ///< The verdict from all sources.
-    PeerState opinion = PeerState::alive;  ///< The state in PeerRecord::own.
+    PeerState state = PeerState::alive;  ///< The state that results from this node's detector and other nodes' reports.
+    PeerState opinion = PeerState::alive;  ///< The state according to this node's own failure detector alone.
     bool unanswered : 1 = false;           ///< The last direct probe failed: probe again.
     bool proven : 1 = false;        ///< The peer has shown a sign of life, and was not merely mentioned by others.
     bool is_marked : 1 = false;     ///< A digest has raised `heartbeat` at least once.

@@ -112,7 +112,7 @@ struct Node::Components {
                                *parts.log};
     WallTime wall{0};  ///< The wall-clock time of the current step.
     Meter::Counter &background_pressure, &quiet_read_p99, &quiet_write_p99;
-    std::vector<std::unique_ptr<Module>> modules;  ///< Declared here so as to be destroyed before the components.
+    std::vector<std::unique_ptr<Module>> modules;  ///< Declared after the components, so that it is destroyed first.
     std::array<std::vector<Module*>, 3> by_pump;   ///< The same modules, indexed by Pumped.
     std::array<Module*, 256> receivers{};          ///< The module for each message number, if there is one.
     const std::vector<Module*>& pumped(Pumped when) const { return by_pump[static_cast<std::size_t>(when)]; }
@@ -123,9 +123,9 @@ struct Node::Components {
     bool begun = false;
     enum class Stop : std::uint8_t { no, draining, storing, done } stopping = Stop::no;
     Epoch no_hints_in;  ///< The latest epoch in which this leaving node was found to have no hints.
-    std::pair<Epoch, std::uint32_t> gaps_seen;  ///< The epoch and times_marked() when the next field was computed.
+    std::pair<Epoch, std::uint32_t> gaps_seen;  ///< The epoch and MissingRanges::times_marked() for the cache below.
     bool gaps_are_incoming = false;             ///< The cached result of lacks_only_incoming().
-    /// Set while this node waits to propose new writer IDs (cut_epochs()). Holds the epoch of the current IDs.
+    /// While this node waits to propose new writer IDs for vector clocks (cut_epochs()), the epoch of the current IDs.
     std::optional<consensus::Since<Epoch>> wanted_cut;
     std::uint64_t served_before = 0;  ///< The number of replica requests served at the last BusyMeasured event.
     Instant busy_at{0};               ///< The time of the last BusyMeasured event.
@@ -133,11 +133,11 @@ struct Node::Components {
     Instant ledger_look{0};           ///< When the node next checks that its metadata file is intact.
     Instant armed = port::never;      ///< The earliest wake-up that has been requested and not yet received.
     Instant away_until{0};  ///< Requests that queued up while the process was paused are rejected until this time.
-    /// Under load, most timers run only about once per millisecond. This is the state of those *resting* timers.
+    /// Under load, most timers *rest*: they run about once per millisecond, not in every turn. This tracks their runs.
     struct Rest {
         Instant since{0};           ///< When the resting timers last ran.
         Instant due = port::never;  ///< The earliest due time that they reported in that run.
-        bool is_stirred = true;     ///< Something other than a read or a write has happened since they ran.
+        bool is_stirred = true;     ///< An event other than a read or a write has occurred, so they must run now.
         bool has_skipped = false;   ///< A turn has ended without running them.
     } rest;
     /// Whether this node was removed when the cluster recovered from losing its majority. It then serves no requests.

@@ -88,7 +88,7 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
 bool IdentityCheck::is_later(const Memory& memory) const {
     const std::uint32_t life = state_.known_life();
     const wire::RosterEntry& entry = memory.entry;
-    if (entry.heartbeat == 0) return false;  // The answer came from the member's disk, which may be old too.
+    if (entry.heartbeat == 0) return false;  // Heartbeat 0 marks a record on the member's disk, which is no proof.
     if (entry.incarnation == life) return entry.counters > state_.counter_lease;
     return entry.incarnation > life && entry.incarnation - life <= member::life_leap_max;
 }

@@ -30,7 +30,7 @@ public:
     static constexpr Duration starting_most = seconds(1);
     /// How long to wait for each new heartbeat of a suspected duplicate: a process with this identity elsewhere.
     static constexpr Duration sign_most = milliseconds(2500);
-    /// After this many new heartbeats, the duplicate is assumed to be running. Fewer could be delayed gossip.
+    /// After this many new heartbeats, the duplicate process is assumed to be running. Fewer could be delayed gossip.
     static constexpr std::uint32_t signs_enough = 3;
     /// How long to wait for other members to learn of the announced incarnation.
     static constexpr Duration announced_most = seconds(1);
@@ -54,8 +54,8 @@ public:
     Result<RememberedIdentity> past() const;
     /// Starts announcing the new incarnation. From now on, over() is true once other members know of it.
     void announce(std::uint32_t life);
-    /// After the announcement, returns the address of another process that announced the same incarnation and takes
-    /// precedence, or an empty string.
+    /// If another process has announced the same incarnation and this one must give way to it, returns that process's
+    /// address. Otherwise returns an empty string.
     std::string rival_at() const;
 
 private:
@@ -67,7 +67,7 @@ private:
     enum class Finding : std::uint8_t {
         unknown,
         same,       ///< No member has seen a later run of this node than the disk records.
-        elsewhere,  ///< Like `same`, but the node was last heard at another address and announced no stop.
+        elsewhere,  ///< Like `same`, but the node last ran at another address, and may still be running there.
         older,      ///< This disk is an outdated copy.
     };
     bool speaks_as_itself(NodeId sender, View proven_name) const;
@@ -87,12 +87,12 @@ private:
     std::map<NodeId, Memory> memories_;
     std::string duplicate_at_;  ///< The address from which another process with this identity has answered.
     Instant sign_{-1};          ///< When a member last reported a newer heartbeat for this identity.
-    std::map<NodeId, std::string> informed_;  ///< For each member, the address at which it knows the new incarnation.
-    WallTime own_showed_{0};                  ///< This node's clock when other members last heard from it.
+    std::map<NodeId, std::string> informed_;  ///< The address that each member has recorded for the new incarnation.
+    WallTime own_showed_{0};                  ///< This node's wall-clock time when other members last heard from it.
     WallTime others_show_{0};                 ///< The latest time that another member's clock has shown.
     Epoch epoch_;                             ///< The latest epoch that another member has reported.
     bool announces_ = false;
-    Instant began_{-1};  ///< When this node began to ask, or later when it began to announce itself.
+    Instant began_{-1};  ///< When this node began to query the members or, later, to announce its incarnation.
     Instant first_heard_{-1};
     Instant ask_at_{0};
 };

@@ -37,7 +37,8 @@ struct ProtocolParts {
     tables::MissingRanges& missing;
     ledger::Changes& changes;
     request::SettingChanges::Propose propose;
-    /// Whether it is this node's turn to propose a metadata change. The arguments are `now` and `wanted_since`.
+    /// Whether this node may now propose a metadata change that it has wanted since the second Instant. The first is
+    /// now.
     std::function<bool(Instant, Instant)> has_turn;
 };
 

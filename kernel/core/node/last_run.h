@@ -19,7 +19,8 @@ struct UnconfirmedStart {
     std::uint64_t next_lease = 0;   ///< The lease after that start, or UINT64_MAX if it announced a new incarnation.
     std::vector<NodeId> unheard{};  ///< The members not heard from since. Empty if no start is unconfirmed.
 
-    /// Whether this disk never used the incarnation or lease that a member reports, which shows that it is outdated.
+    /// Whether a member reports an incarnation or a lease between the values before and after this start. This disk
+    /// never used those values, so another copy of the disk did, and this one is outdated.
     bool has_skipped(std::uint32_t noted_life, std::uint64_t noted_lease) const {
         if (unheard.empty()) return false;
         return noted_life == life ? lease < noted_lease && noted_lease < next_lease
@@ -29,7 +30,7 @@ struct UnconfirmedStart {
 
 struct LastRun {
     WallTime until{0};       ///< The node was still running at this time. It is 0 if there is no watermark.
-    bool is_latest = false;  ///< False if a later run, under an older release, wrote no watermark.
+    bool is_latest = false;  ///< False if the node has since run under an older release, which writes no watermark.
     UnconfirmedStart start{};
 
     /// The latest time at which this node can have exchanged data with a member, or 0 if that is unknown.

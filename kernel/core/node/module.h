@@ -15,7 +15,7 @@ namespace ashlar::node {
 
 /// Selects at which point of an event loop iteration (a turn) a module's pump() is called.
 enum class Pumped : std::uint8_t {
-    /// Before the coordinator, so that reads started by the module proceed in the same turn. See also `is_stirring_`.
+    /// Before the coordinator runs, so that reads started by the module proceed in the same turn.
     before_requests,
     /// In every turn, before the turn's writes are synced, and also while the node is stopping. Such a module learns of
     /// a lost connection before the coordinator does. This is meant for a request::TableProtocol.

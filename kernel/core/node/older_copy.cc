@@ -37,7 +37,8 @@ bool OlderCopy::hear(const Ring& ring, const wire::Sender& from, const wire::Mes
     return is_told;
 }
 
-/// Whether `life` is an incarnation that this node used after its disk was copied. `is_note`: it is a stored record.
+/// Whether `life`, which a member reports for this node, is an incarnation that was used after this disk was copied.
+/// `is_note` means that the member has read it from its own disk, instead of receiving it by gossip.
 bool OlderCopy::is_lost_life(std::uint32_t life, bool is_note) const {
     if (life <= past_.known || life == life_ || life - past_.known > member::life_leap_max) return false;
     return life < life_ || (!past_.is_confirmed && is_note);
@@ -49,14 +50,14 @@ bool OlderCopy::hear_entry(const Ring& ring, NodeId from, const wire::GossipDelt
     const bool is_note = own->heartbeat == 0;
     const bool is_told = is_note && delta.entries.size() == 1;
     if (past_.known == 0 || ring.member(from) == nullptr) return is_told;
-    // The reported lease (of version counters) is no evidence of an old disk if this very run may have reserved it.
+    // If the current run may have reserved the reported version counters, they are no sign of an outdated disk.
     const bool is_of_this_run =
         life_ == past_.known && first_lease_ <= own->counters && own->counters <= dots_.leased();
     const bool is_lost_lease = own->incarnation == past_.known && own->counters > past_.lease && !is_of_this_run;
     const bool is_skipped = past_.last_run.start.has_skipped(own->incarnation, own->counters);
     if (!is_lost_lease && !is_skipped && !(is_note && is_lost_life(own->incarnation, true))) return is_told;
     past_.add_evidence(*own, now);
-    // The members confirmed at the start that this disk is current, so the report must be about a clone of this node.
+    // If the members confirmed at the start that this disk is current, the report must be about a clone of this node.
     if (past_.is_confirmed && !is_skipped) return is_told;
     if (!is_note) witnesses_.insert(from);
     const bool is_too_old = past_.may_lack_purged_tombstones(tombstone_grace_);

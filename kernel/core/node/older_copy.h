@@ -1,10 +1,10 @@
-// Handles a node that has started from an outdated copy of its disk, which no member could prove in time to stop it
-// (remembered_identity.h).
+// Handles a node that has started from an outdated copy of its disk, because no member could prove in time that the
+// copy was outdated (remembered_identity.h).
 //
 // Such a node lacks the writes that it acknowledged after the copy was made. It therefore does not count towards read
-// quorums until anti-entropy has repaired it (tables/missing_ranges.h). The copy is detected at the start, or later
-// when a member reports an incarnation or a lease that the disk does not know (address_book.h). If that member may have
-// purged tombstones that the disk lacks, the node must stop serving. Event loop only.
+// quorums until anti-entropy has repaired it (tables/missing_ranges.h). The copy is detected, at the start or later,
+// when a member reports an incarnation or reserved version counters that the disk does not record (address_book.h). If
+// that member may have purged tombstones that the disk lacks, the node must stop serving. Event loop only.
 #pragma once
 
 #include <set>

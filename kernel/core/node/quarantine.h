@@ -18,7 +18,7 @@ public:
     /// If `duplicate_at` is not empty, it is the address of the other process, which is then notified of this one.
     Quarantine(Log& log, std::string duplicate_at, wire::RosterEntry self);
 
-    /// Enters quarantine because other members remember `life`, a later incarnation than this disk knows.
+    /// Enters quarantine because other members remember the incarnation `life`, which is later than this disk records.
     void enter_as_outdated_copy(std::uint32_t life);
     /// Enters quarantine for this reason, unless the node is quarantined already.
     void enter(std::string problem);

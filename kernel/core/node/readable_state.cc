@@ -21,7 +21,7 @@ Result<void> check_readable(const ledger::Agreed& before, const ledger::Agreed& 
     const bool is_new = ledger::protocol_of(before) < needed;
     std::string older;
     for (const Member& member : next.members()) {
-        // The format has not changed, so existing members can read it.
+        // An existing member needs no check unless the change introduces a newer format.
         if (!is_new && before.member(member.node) != nullptr) continue;
         if (std::ranges::binary_search(next.move.dead, member.node)) continue;
         if (tables::spoken_protocol(member.node, members, noted) >= needed) continue;

@@ -24,7 +24,7 @@ std::string outdated_words(const RememberedIdentity& past, View consequence) {
 
 }  // namespace
 
-/// `members_lead` compares times that were recorded while both nodes ran, so later clock changes do not affect it.
+/// `members_lead` is computed from times recorded while both nodes ran, so later clock changes do not affect it.
 void RememberedIdentity::add_evidence(const wire::RosterEntry& seen, WallTime now) {
     const UnconfirmedStart& start = last_run.start;
     const bool is_skipped = start.has_skipped(seen.incarnation, seen.counters);

@@ -1,8 +1,8 @@
 // What the other members remember of a node, from which it learns at its start whether its disk is an outdated copy.
 //
-// Gossip that a member has received since its own start is proof. A record on the member's disk (a *note*) is not,
-// since that disk may be a restored copy too. A note only shows which vector clock IDs are used up. It prevents the
-// start only if the member's data is so much newer that tombstones may have been purged in between.
+// Gossip that a member has received since its own start is proof. A record on the member's disk (a *note*) is not
+// proof, since that disk may be a restored copy too. A note only shows which vector clock IDs must not be used again.
+// It prevents the start only if the member's data is so much newer that tombstones may have been purged in between.
 //
 // A starting node asks by sending its gossip entry without an incarnation (identity_check.h). Members answer with the
 // entry that they hold in memory or on disk, even while they are starting. Older releases answer too, because they take
@@ -25,13 +25,13 @@ struct RememberedIdentity {
     std::uint32_t life = 0;     ///< The last incarnation in the node metadata, or 0 if no member was asked.
     std::uint32_t latest = 0;   ///< The last incarnation that any member knows.
     std::uint32_t known = 0;    ///< The last incarnation that this disk has announced, or 0 if no member was asked.
-    /// The latest time that this node's clock showed before the restart, but no later than the other members' clocks
-    /// show now. Timestamps continue from here if the clock has been set back.
+    /// The last wall-clock time that members saw from this node before the restart, capped at the members' current
+    /// time. Timestamps continue from here if this node's clock has been set back.
     WallTime wall{0};
     Epoch epoch{};                   ///< The latest epoch that any member has reported.
-    std::uint64_t lease = 0;         ///< The counter lease on the disk before this start.
-    std::uint64_t lost_lease = 0;    ///< A counter lease above `lease` that a member remembers, or 0.
-    std::uint32_t skipped_life = 0;  ///< An incarnation that a member saw but an unconfirmed start skipped, or 0.
+    std::uint64_t lease = 0;         ///< The highest version counter that the disk had reserved before this start.
+    std::uint64_t lost_lease = 0;    ///< A higher reservation than `lease` that a member remembers, or 0.
+    std::uint32_t skipped_life = 0;  ///< An incarnation that a member saw but this disk never used, or 0.
     /// If this disk is outdated, how far it is behind the members that reported so. It is 0 if that is unknown.
     Duration members_lead{0};
     LastRun last_run{};
@@ -42,8 +42,8 @@ struct RememberedIdentity {
     /// Records a member's entry for this node, which has an incarnation or a lease that the disk does not know.
     void add_evidence(const wire::RosterEntry& seen, WallTime now);
     /// Whether other members may have purged tombstones that this outdated disk lacks, so that it could bring deleted
-    /// data back. That is possible if they are at least half a grace period ahead, because a node that purges a
-    /// tombstone has recorded a time at least that much later in its watermark (watermark_writer.h).
+    /// data back. A node that purges a tombstone has recorded a time at least half a grace period after the deletion
+    /// (watermark_writer.h). So there is no risk unless the members are at least that far ahead of this disk.
     bool may_lack_purged_tombstones(Duration tombstone_grace) const {
         return members_lead.us > 0 && members_lead.us >= tombstone_grace.us / 2;
     }
@@ -57,14 +57,15 @@ struct RememberedIdentity {
     std::string refusal() const;
 };
 
-/// The incarnation in the frame with which a starting node asks what the members remember of it.
+/// The incarnation that a starting node sends when it asks the members what they remember of it.
 inline constexpr std::uint32_t no_incarnation = 0;
 
-/// Returns the sender's roster entry if the message asks what is remembered of the sender, and otherwise nullptr.
+/// If the message is a starting node's question about its earlier runs, returns its gossip entry, or else nullptr.
 const wire::RosterEntry* asks_for_its_past(const wire::Sender& from, const wire::Message& message);
-/// Builds the answer that tells a starting node what this node remembers of it: its gossip entry `known`, or else its
-/// stored record, or else the entry `asker`. A stored record is sent with heartbeat 0, and with `last_contact` in the
-/// field convergence_age, which every protocol has. `self` reports this node's clock.
+/// Builds the answer that tells a starting node what this node remembers of it. The answer contains its gossip entry
+/// `known`, or the entry that it sent (`asker`) if `known` is null. If this node's disk records a later incarnation,
+/// that is sent instead, marked by heartbeat 0 and with `last_contact` in the field convergence_age. This node's own
+/// entry, `self`, is included to report its clock.
 wire::Message remembered(const ledger::State& state, const wire::RosterEntry* known, const wire::RosterEntry& asker,
                          const wire::RosterEntry& self, WallTime last_contact);
 /// The first protocol version in which a running node understands the message that noted_lease() builds.

@@ -202,8 +202,8 @@ bool Node::Components::lacks_only_incoming() {
 }
 
 /// Whether this node is leaving the ring and may still hold or create hints. A leaving member is removed as soon as it
-/// reports no hints, so writes in flight must count as hints too. A result of false is cached for the epoch, because a
-/// leaving node starts no new writes.
+/// reports no hints, so writes in flight must count as hints too. Once there are neither, the result stays false for
+/// the rest of the epoch, because a leaving node starts no new writes.
 bool Node::Components::may_leave_hints() {
     const ledger::Agreed& agreed = changes.state().agreed;
     const bool leaves = agreed.move.any() && agreed.ring.member(members.self().node) == nullptr;

@@ -80,7 +80,8 @@ bool is_ahead_of(const Watermark& watermark, const ledger::State& state) {
 }
 
 /// Reconstructs the record of a start that wrote no watermark, as under releases before 0.12.0. After a crash, such a
-/// start reserved `block` further version counters at once, so this disk never announced a reservation in between.
+/// start reserved the next `block` version counters in one step. A member that reports a reservation ending inside that
+/// block must therefore have heard it from another copy of this disk.
 UnconfirmedStart unrecorded_start(const Watermark& last, const ledger::State& state, std::uint64_t block) {
     const std::uint32_t known = state.known_life();
     if (last.is_final || last.lease == 0 || last.life == state.life() || known > last.life) return {};
@@ -120,7 +121,7 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
                       "directory instead; it will replace its old identity and be rebuilt from the other "
                       "replicas. If this copy's data is needed, remove the file `",
                       outdated_name, "` from node.data_directory to accept that risk"));
-    // If only the copy in engine/ exists, an operator has removed the other one to accept an outdated engine.
+    // If only the watermark in engine/ exists, an operator has removed the other one to accept an outdated engine.
     if (!*outer) return *inner ? EngineKeeps::nothing : EngineKeeps::unproven;
     const Watermark& last = **outer;
     if (engine.applied() < last.synced)

@@ -31,7 +31,7 @@ struct Watermark {
     bool is_final = false;  ///< The node was stopping, and made no further write.
     WallTime written;
     UnconfirmedStart start{};
-    std::uint64_t lease = 0;  ///< The highest reserved version counter. Stored only if `start` is empty.
+    std::uint64_t lease = 0;  ///< The highest reserved version counter. It is stored only if no start is unconfirmed.
 
     static Watermark of(const ledger::State& state, Sequence synced, std::uint64_t counter, bool is_final, WallTime now,
                         const UnconfirmedStart& start = {}) {
@@ -49,9 +49,11 @@ public:
     WatermarkFiles(Disk& node_files, Disk& engine_files) : node_files_(node_files), engine_files_(engine_files) {}
 
     /// Compares the watermarks with the node metadata and with a persistent engine that has just been opened. Fails
-    /// with conflict if one of them is outdated, and otherwise returns what start_incarnation() may assume.
+    /// with conflict if the metadata or the engine is outdated. Otherwise returns which writes the engine is known to
+    /// have kept.
     Result<EngineKeeps> check(const ledger::State& state, const StorageEngine& engine) const;
-    /// Returns what the outer watermark records of the last run. `block` is the number of counters that a start leases.
+    /// Returns what the watermark beside the node metadata records of the last run. `block` is the number of version
+    /// counters that a node reserves when it starts.
     Result<LastRun> last_run(const ledger::State& state, std::uint64_t block = lease_block) const;
     /// Writes both copies after start_incarnation(), if the disk allows it.
     void begin(const ledger::State& state, const StorageEngine& engine, WallTime now,

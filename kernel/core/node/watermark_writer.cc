@@ -14,10 +14,10 @@ Watermark WatermarkWriter::current(bool is_final, WallTime now) const {
 void WatermarkWriter::pump(const port::Turn& turn, Duration tombstone_grace) {
     if (files_ == nullptr || turn.now.steady < not_before_) return;
     const bool has_writes = engine_.synced() != written_;
-    // Delay recording a new reservation of version counters by one interval, so that it can share a later update.
+    // Wait one interval before recording newly reserved version counters, so that one write can cover other changes.
     if (changes_.state().counter_lease == written_lease_) lease_at_ = turn.now.steady + interval;
     const bool has_new_lease = lease_at_ <= turn.now.steady;
-    // The return of a member can allow tombstones to be purged, so it schedules a watermark update as a write does.
+    // Hearing from a member again can allow tombstones to be purged, so it schedules a renewal just as a write does.
     const bool has_news = std::exchange(unheard_, start_.unheard.size()) != start_.unheard.size();
     if (has_writes || has_news || idle_renewal_at_.us < 0)
         idle_renewal_at_ = turn.now.steady + std::max(Duration{tombstone_grace.us / 2}, idle_interval_min);

@@ -21,7 +21,7 @@ concept IsAdminAnswer = std::is_aggregate_v<T> && !std::same_as<T, Error>;
 
 class AdminCall {
 public:
-    /// An empty call must be assigned before need() is called.
+    /// A default-constructed object holds no call, and must be assigned one before need() is called.
     AdminCall() = default;
     template <IsAdminCall Call>
     AdminCall(Call call)

@@ -37,7 +37,7 @@ struct RingSpan {
     static constexpr std::uint32_t wanted = ~std::uint32_t{0};
 
     Token first = 0;
-    std::uint32_t layout = 0;  ///< The ring now in force: an index into RingMove::former, or one past its end.
+    std::uint32_t layout = 0;  ///< The index in RingMove::former of the ring in force, or former.size() for the target.
     MoveStage stage = MoveStage::stable;
     Epoch term;  ///< The epoch in which the replicas or the stage of these partitions last changed.
     /// The ring to which the partitions are moving. It is `wanted`, or an index into RingMove::former if a later plan
@@ -75,7 +75,7 @@ struct RingMove {
     bool operator==(const RingMove&) const = default;
 };
 
-/// Merges neighbouring spans whose ring, stage, epoch and destination are equal.
+/// Merges neighbouring token ranges that have the same ring, stage, epoch and destination.
 inline void join_spans(RingMove& move) {
     const auto alike = [](const RingSpan& a, const RingSpan& b) {
         return a.layout == b.layout && a.stage == b.stage && a.term == b.term && a.towards == b.towards;

@@ -19,7 +19,7 @@ struct User {
 
     const std::string& name() const { return certificate.name; }
 
-    // access::Guard caches the user's permissions here, so that checking a request takes one array lookup.
+    // access::Guard caches the user's missing permissions in `by_table`. `known_in` tells it whether they are current.
     mutable std::uint64_t known_in = 0;
     mutable const kit::Rights* by_table = nullptr;
     /// The number that request::ClientNames has assigned to this client. Reset it to 0 after changing a field above.

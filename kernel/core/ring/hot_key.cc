@@ -35,7 +35,7 @@ void HotKeySearch::look(const EntryKey& key, const Separators& separators) {
         candidate_.table = key.table;
         name(key.key, false);
     }
-    // Reports the whole key group instead of one key if a request scans the group or uses a second key of the group.
+    // Report the whole key group instead of one key if a request scans the group or uses a second key in it.
     if (separator && hash == hash_ && (key.key == group_of(key.key, separator) || key.key != candidate_.key))
         name(Bytes(placing) + *separator, true);
     if (hash == hash_)

@@ -39,7 +39,7 @@ private:
     std::uint32_t until_ = 1;  ///< The number of requests until the next sample.
     std::uint64_t mixed_ = 0;  ///< The state of the generator for the sampling intervals.
     std::uint32_t left_ = 0;   ///< The number of samples still to take.
-    std::uint32_t votes_ = 0;  ///< The candidate's lead in the vote, and then the number of samples that match it.
+    std::uint32_t votes_ = 0;  ///< The candidate's lead during the vote, and afterwards the samples that match it.
     std::uint64_t hash_ = 0;   ///< The hash of the candidate.
     wire::HotKey candidate_;
 };

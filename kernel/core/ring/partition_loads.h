@@ -18,7 +18,7 @@ namespace ashlar::ring {
 struct CommonPart {
     std::size_t from = 0;
     std::size_t to = 0;
-    std::uint32_t parts = 1;  ///< The number of pieces into which `from` is split. They are assumed to be equal.
+    std::uint32_t parts = 1;  ///< The number of new partitions that `from` overlaps, assumed to share it equally.
 };
 std::vector<CommonPart> common_parts(const std::vector<Token>& from, const std::vector<Token>& to);
 

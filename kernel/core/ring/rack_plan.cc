@@ -46,8 +46,9 @@ struct Racks {
 };
 using Shares = std::map<Rack, std::uint64_t>;  ///< Each rack's part of the ring, where weight_one is the whole.
 
-/// Divides the ring among the racks by capacity. With at least `replicas` racks, none gets more than 1/replicas of the
-/// ring, and with at most that many, none gets less. The racks that this bound does not affect divide the rest.
+/// Divides the ring among the racks by capacity, with one bound. If there are at least `replicas` racks, none gets more
+/// than 1/replicas of the ring. If there are at most that many, none gets less. The remainder is divided among the
+/// racks that the bound does not affect.
 Shares bounded_shares(const Racks& racks, std::uint32_t replicas) {
     const std::uint64_t bound = weight_one / replicas;
     const bool many = racks.capacity.size() >= replicas, few = racks.capacity.size() <= replicas;
@@ -170,7 +171,7 @@ Result<Ring> plan_by_racks(const Partitioner& partitioner, const Replicator& rep
         if (members.empty()) continue;
         again.members = members;
         Result<Ring> spread = plan_claims(partitioner, again);
-        // Reject the ring of a partitioner that creates more partitions for larger capacities, as hash_ring does.
+        // Discard the attempt if the adjusted capacities have multiplied the partitions, as they do with hash_ring.
         if (!spread || spread->claims.size() > 2 * plain->claims.size()) continue;
         const std::uint32_t left = crowded_ppm(*spread, replicator, replication);
         if (left > crowded / 2) continue;

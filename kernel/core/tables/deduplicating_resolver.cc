@@ -14,7 +14,8 @@ Error malformed_records() {
     return fail(Code::corrupt, "the entry's request ID records are malformed");
 }
 
-/// Whether the same request also created another version, now replaced. `held` has the stored dots' hashes, sorted.
+/// Whether the request that created `version` also created another version that has since been replaced. `held` has the
+/// sorted hashes of the dots that the entry still stores.
 bool is_duplicate(const kit::StoredVersion& version, const RequestRecords& records,
                   const std::vector<std::uint64_t>& held) {
     if (version.kind != VersionKind::value || !version.request.given()) return false;
@@ -25,7 +26,7 @@ bool is_duplicate(const kit::StoredVersion& version, const RequestRecords& recor
     return false;
 }
 
-/// What update() needs to know of the entry that the plugin has made.
+/// The facts about the plugin's updated entry that update() needs.
 struct MadeEntry {
     std::size_t versions = 0, values = 0;
     /// The dot of the new version, which a resolver with per-key counters chooses itself. A retry may have none.
@@ -79,7 +80,7 @@ Bytes DeduplicatingResolver::without_duplicates(const RequestRecords& records, V
     // Two retried writes can make every version look like a duplicate. All are then kept, or the key would be lost.
     if (duplicates == 0 || duplicates == parts->versions.size()) return {};
     Bytes out = kit::write_entry(parts->head, parts->context, parts->versions);
-    // Each new tombstone keeps its version's plugin-specific bytes. If the plugin rejects that, the duplicates stay.
+    // The tombstones keep their versions' plugin-specific bytes. If the plugin rejects that entry, the duplicates stay.
     return plugin_.check(out) ? out : Bytes();
 }
 

@@ -10,8 +10,8 @@ namespace ashlar::tables {
 struct OwnershipChange {
     /// The tokens for which this node has become or is becoming a replica, and whose data it therefore lacks.
     std::vector<ledger::Gap> to_fill;
-    /// The node serves reads of additional tokens. Versions that it once created there may now be held only by other
-    /// nodes, so it must take a new writer ID (actor). See Change::complete_through.
+    /// The node now serves reads of additional tokens. It may have created versions there in the past that it no longer
+    /// holds, so it must take a new writer ID (actor). See Change::complete_through.
     bool reads_more = false;
 };
 

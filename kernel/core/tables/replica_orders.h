@@ -10,21 +10,21 @@
 
 namespace ashlar::tables {
 
-/// The cache serves the preference lists of one placement, which must outlive it.
+/// It is keyed by the addresses of one Placement's preference lists, so that Placement must outlive the cache.
 class ReplicaOrders {
 public:
-    /// Clears the cache if Members::changes() differs, because a node's state or data centre may have changed.
+    /// Clears the cache if the counter Members::changes() has moved, as a node's state or data centre may have changed.
     void as_of(std::uint64_t changes) {
         if (changes != changes_) orders_.clear();
         changes_ = changes;
     }
-    /// Returns the result of choose_readers(). It is valid until as_of() sees a change.
+    /// Returns the result of choose_readers(), which is valid until as_of() clears the cache.
     const std::vector<Target>& readers(const Walk& walk, NodeId self, const Health& health, bool sloppy) {
         std::vector<Target>& out = orders_[&walk][sloppy ? 1 : 0];
         if (out.empty()) choose_readers(walk, self, health, sloppy, out);
         return out;
     }
-    /// Returns the result of choose_writers(). It is valid until as_of() sees a change.
+    /// Returns the result of choose_writers(), which is valid until as_of() clears the cache.
     const std::vector<Target>& writers(const Walk& walk, NodeId self, const Health& health) {
         std::vector<Target>& out = orders_[&walk][2];
         if (out.empty()) choose_writers(walk, self, health, out);

@@ -12,8 +12,8 @@ namespace ashlar::tables {
 namespace {
 
 constexpr std::size_t record_size = kit::request_record_bytes;
-/// Each side of a network partition fills its own list of writes that may have been retried. The merged list needs room
-/// for this many sides, or it would drop the oldest records, which are the ones with duplicates.
+/// During a network partition, each side fills its own list of writes that may have been retried. The merged list has
+/// room for this many sides. Otherwise it would drop the oldest records, which are the likeliest to have duplicates.
 constexpr std::size_t sides_most = 3;
 constexpr std::array<std::size_t, 2> list_most{RequestRecords::latest_most, sides_most* RequestRecords::in_doubt_most};
 /// The format byte is followed by the lengths of both lists, and then by the horizon.
@@ -34,7 +34,7 @@ std::uint64_t record_time_ms(WallTime time) {
 /// Appends the newest `most` records of both lists, skipping those older than `horizon_ms`. Returns their number.
 std::size_t append_union(View a, View b, std::size_t most, std::uint64_t horizon_ms, Bytes& out) {
     const std::size_t begin = out.size();
-    // The lists usually differ only in their newest record, so the rest is compared in one piece.
+    // The lists usually differ only in their newest record, so merging stops once one is a prefix of the other.
     while (!a.starts_with(b) && !b.starts_with(a)) {
         const auto order = first_record(a) <=> first_record(b);
         out.append((order >= 0 ? a : b).substr(0, record_size));

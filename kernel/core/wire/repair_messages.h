@@ -23,8 +23,8 @@ inline constexpr std::size_t slices_max = 16'384;
 inline constexpr std::uint8_t protocol_of_slices = 11;
 
 /// Asks for the hashes of some token ranges of a table (repair/hash_tree/set_hash.h), so that replicas can find their
-/// differences without exchanging entries. Each entry is hashed as it would be compacted at (as_of, forget_before), so
-/// that replicas agree even if they expire values and purge tombstones at different times.
+/// differences without exchanging entries. Entries are hashed as if values had expired up to `as_of` and tombstones
+/// been purged up to `forget_before`, so that replicas agree even if they really do both at different times.
 struct HashRequest {
     Ref ref;
     Epoch epoch;
@@ -53,9 +53,9 @@ struct HashResponse {
     std::vector<PieceSum> pieces;  ///< One hash for each requested range. Empty with `by_token`.
     std::vector<TokenSum> tokens;  ///< With `by_token`, the tokens that have entries, sorted.
     Token through = 0;             ///< With `by_token`, the last token that the response covers.
-    WallTime forget_before{0};     ///< The responder's purge time. If it exceeds the request's, no hashes are sent.
-    bool clear = false;            ///< The sender has no hint, for any node, that could bring back an older version.
-    WallTime wall{0};              ///< The sender's clock. No version that it creates from now on is older.
+    WallTime forget_before{0};     ///< The responder's purge cutoff. If later than the request's, no hashes are sent.
+    bool clear = false;            ///< The responder holds no hint that could bring back an older version.
+    WallTime wall{0};              ///< The responder's clock. No version that it creates from now on is older.
     std::uint32_t load_milli = 0;
     // Since protocol 11.
     std::uint8_t slice_bits = 0;  ///< As requested. If not 0, `tokens` holds slices instead of tokens.
@@ -104,10 +104,10 @@ struct SyncResult {
     TokenRange tokens;
     Duration age{0};            ///< The time since the round began.
     WallTime forget_before{0};  ///< Tombstones from before this time may be purged. 0 permits no purge.
-    bool proven = true;         ///< If false, the message only announces that the sender repairs this partition.
+    bool proven = true;         ///< If false, this only announces that the sender is in charge of the partition.
 };
 
-// Comparisons of partition groups, which consist of the partitions of all tables that have the same replicas.
+// The messages below compare partition groups. A group is all partitions, in any table, with the same replicas.
 
 /// A run of a group's partitions in one table, numbered in token order (repair/scheduler/partition_groups.h).
 struct GroupCells {
@@ -126,7 +126,7 @@ struct GroupRequest {
     std::uint64_t low = 0, high = 0;   ///< Without `by_partition`, the sender's combined hash of all tables.
     std::vector<GroupCells> left_out;  ///< Without `by_partition`, the partitions to exclude from the hashes.
 };
-/// The hash of the table or partition `of`. Those without entries are omitted from a response.
+/// The hash of the table or partition with the number `of`. A response omits empty tables and partitions.
 struct GroupSum {
     std::uint32_t of = 0;
     bool known = true;  ///< False if some entries would have to be read to compute the hash.
@@ -151,7 +151,7 @@ struct GroupResult {
 };
 
 inline constexpr std::uint8_t protocol_of_clear_surveys = 13;
-/// Asks before a tombstone purge whether a member is *clear*: it has no hints, and no data outside its own partitions.
+/// Asks a member, before a tombstone purge, to confirm that it has no hints and no data outside its own partitions.
 struct ClearRequest {
     Ref ref;
     Epoch epoch;          ///< The epoch of the sender's ring.
@@ -162,7 +162,7 @@ struct ClearResponse {
     Ref ref;
     Fault fault;
     WallTime wall{0};                 ///< The earliest clock among the members that were asked.
-    std::vector<NodeId> withheld_by;  ///< The members that are not clear, or did not respond.
+    std::vector<NodeId> withheld_by;  ///< The members that have hints or leftover data, or did not respond.
 };
 
 }  // namespace ashlar::wire

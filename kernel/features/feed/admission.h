@@ -6,8 +6,8 @@
 
 namespace ashlar::feed {
 
-/// Returns the feed position at which the call begins: the client's position, narrowed to the requested share of the
-/// ring, or a new position. Fails with conflict if the client's position belongs to another feed.
+/// Returns the feed position at which the call begins. That is the client's position, restricted to the token range
+/// that it has asked for, or a new position if it sent none. Fails with conflict if the position is of another feed.
 Result<Position> admit_position(const Parts& parts, const tables::ServedTable& table, const port::Request& request);
 
 }  // namespace ashlar::feed

@@ -37,7 +37,7 @@ public:
     };
     /// The part of a change log that is saved across a clean stop.
     struct State {
-        /// The log is complete for all writes after this epoch. Earlier writes may have no record.
+        /// The log has a record of every write that was stored after this epoch. Earlier writes may have none.
         Epoch unrecorded_through;
         bool has_dropped = false;
         std::deque<Run> runs;  ///< Oldest first, and never empty.

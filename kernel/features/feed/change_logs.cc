@@ -16,7 +16,8 @@ constexpr std::uint64_t segment_bytes_most = 256 * 1024;
 constexpr std::uint64_t segments_least = 16;
 /// These bound the memory of closed segments: those that wait for a slow disk, and those that followers may read next.
 constexpr std::size_t segments_unwritten_most = 64, segments_cached_most = 32;
-/// Every restart adds a ChangeLog::Run, even to an idle log. A log with more runs than this is started afresh.
+/// Every restart adds a range of record numbers (ChangeLog::Run), even to an idle log. A log that has more of them than
+/// this is replaced by an empty one.
 constexpr std::size_t log_runs_most = 10'000;
 
 }  // namespace
@@ -67,7 +68,8 @@ bool ChangeLogs::follow(const ledger::Agreed& before, const ledger::Agreed& now)
 
 void ChangeLogs::begin_again(const ledger::Agreed& state) {
     while (!logs_.empty()) drop_log(logs_.begin()->first);
-    // The lost records may be from any epoch, even a later one, so the new logs are marked incomplete for all epochs.
+    // The lost records may be from any epoch, even one after the restored metadata's, so the new logs claim to be
+    // complete for no epoch.
     adopt(state, Epoch{~std::uint64_t{0}});
 }
 
@@ -118,7 +120,8 @@ void ChangeLogs::drop_log(TableId table) {
     logs_.erase(table);
 }
 
-/// Drops segments to meet the limits. The largest log loses first, so a busy table cannot evict a quiet one's history.
+/// Drops segments to meet the size limits. They are taken from the largest log first, so that a busy table cannot evict
+/// the history of a quiet one.
 void ChangeLogs::keep_within_limits() {
     for (; unwritten_.size() > segments_unwritten_most; unwritten_.pop_front()) drop_through(unwritten_.front());
     for (; bytes_ > limits_.feed_bytes; evictions_.add()) {

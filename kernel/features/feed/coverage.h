@@ -1,8 +1,8 @@
 // Decides whether a follower has seen every write although some change logs were not read. These are pure functions.
 //
-// Every replica that has acknowledged a write has recorded it. A follower has therefore been given the keys of all
-// acknowledged writes if, in each partition that it follows, the members whose logs it lacks are too few to acknowledge
-// a write by themselves.
+// Every replica that has acknowledged a write has recorded it. A follower can therefore miss an acknowledged write only
+// if it lacks the logs of all replicas that acknowledged it. That is impossible if, in each partition that it follows,
+// the replicas whose logs it lacks are too few to acknowledge a write by themselves.
 #pragma once
 
 #include <algorithm>
@@ -33,8 +33,8 @@ Result<std::uint32_t> smallest_quorum(ring::Placement& placement, const ring::To
 bool may_share_partition(const MissingLogs& missing, std::size_t count, const Position& position,
                          const ledger::Agreed& state, ring::Placement& placement);
 
-/// Whether every acknowledged write must appear in the fetched logs. That holds if the replicas whose logs are lacking
-/// can neither form a quorum nor satisfy the table's write level by themselves.
+/// Whether every acknowledged write must appear in the fetched logs. That holds if the replicas whose logs are missing
+/// are too few to form a quorum, and too few to satisfy the table's write consistency level.
 bool covers_all_writes(std::span<const FetchedLog> logs, const Position& position, const ledger::Agreed& state,
                        tables::ServedTable& table, const ring::Topology& topology);
 

@@ -1,8 +1,9 @@
 // The time by which a feed decides whether a value has expired. Event loop only.
 //
-// A value that is delivered as absent is not delivered again, so a fast clock would make a follower lose it for good. A
-// value that is delivered too long does no harm, because the follower applies its expiry time. The feed therefore goes
-// by the slowest clock that it knows: those of the other members, and this node's own before a recent jump.
+// If a fast clock made the feed report a value as expired, the follower would lose it for good, because the key is not
+// delivered again. Delivering a value that has already expired does no harm, because the follower applies the expiry
+// time itself. The feed therefore goes by the slowest clock that it knows: those of the other members, and this node's
+// own before a recent jump.
 #pragma once
 
 #include "features/feed/parts.h"
@@ -21,7 +22,8 @@ public:
 private:
     // Each wall clock is stored as its offset from this node's monotonic clock, which never jumps.
     static constexpr Duration unknown{INT64_MAX};
-    Duration own_ = unknown, own_before_ = unknown;  ///< This node's lowest offset in this and the previous window.
+    /// The lowest offset of this node's wall clock in the current and in the previous `jump_window`.
+    Duration own_ = unknown, own_before_ = unknown;
     Instant window_ends_{0};
     Duration members_ = unknown;
 };

@@ -6,7 +6,8 @@
 namespace ashlar::feed {
 namespace {
 
-/// Feed readers may exceed limits.waits by 5%, and by at least 16 calls, so that watches cannot crowd them out.
+/// Followers of change feeds may exceed limits.waits by 5%, and by at least 16 calls, so that watches cannot crowd them
+/// out.
 constexpr std::size_t followers_part = 20, followers_least = 16;
 
 }  // namespace
@@ -30,7 +31,8 @@ bool Feed::send(const port::Turn& turn, NodeId to, const wire::Message& message)
         hear(turn, to, message);
         return true;
     }
-    // A notice that ends all subscriptions is not sent to a node that is down. It is retried until the node returns.
+    // A notice without a table ends all of a node's subscriptions, and must not be lost. If the node is down, report a
+    // failure, so that the notice is retried until the node returns.
     const auto* notice = wire::get_if<WriteNotice>(message);
     if (notice != nullptr && notice->table.value == 0 && parts_.health.state(to) == PeerState::down) return false;
     const port::Peer peer = parts_.members.peer(to, port::Channel::link);

@@ -16,7 +16,8 @@ constexpr std::size_t attempts_most = 16;
 /// One call begins at most this many reads in a turn, and all calls together use at most a quarter of
 /// limits.requests_in_flight, so that other clients are neither delayed nor rejected.
 constexpr std::size_t reads_at_once_most = 256, in_flight_part = 4;
-/// A waiting call polls this often while some member cannot notify it of writes, or has a log gap that awaits repair.
+/// A waiting call polls this often if some member cannot notify it of writes, or if it has missed records whose writes
+/// anti-entropy has yet to replicate.
 constexpr Duration attempt_pause = seconds(1);
 /// Right after a feed was switched on, the first call waits this long for all members to learn of it.
 constexpr Duration not_ready_pause = milliseconds(50), not_ready_most = seconds(1);
@@ -48,8 +49,8 @@ Error as_retryable(Error error) {
 }
 
 /// Returns the last token up to which a snapshot may list keys now, or nothing if it must pause. A snapshot pauses at a
-/// partition that was already in handover when the snapshot began. The new replicas may hold earlier writes, and a scan
-/// would miss those until reads have switched to the new replicas.
+/// moving partition that was already writing to both its old and its new replicas when the snapshot began. Some earlier
+/// writes may be only on the new replicas, and a scan misses them until reads have switched to those replicas.
 std::optional<Token> listable_through(const Position& position, const ledger::Agreed& state) {
     if (state.epoch() < position.snapshot->began) return std::nullopt;
     const Token from = position.snapshot->after.token;
@@ -81,7 +82,8 @@ bool Followers::defers(const port::Turn& turn, const port::Request& request) {
     return true;
 }
 
-/// Whether all members are new enough to decode a position that uses LogCursor::held or LogCursor::is_bridged.
+/// Whether all members run a release that can decode positions with the newer fields LogCursor::held and
+/// LogCursor::is_bridged.
 bool Followers::may_extend(const Position& position) const {
     return std::ranges::all_of(position.logs, [this](const LogCursor& log) {
         return tables::spoken_protocol(log.node, parts_.members, parts_.changes.state().addresses) >=
@@ -200,8 +202,8 @@ void Followers::judge_logs(const port::Turn& turn, Call& call, tables::ServedTab
     list_keys(turn, call, table);
 }
 
-/// Starts a snapshot, and moves the cursors to the ends of the logs. Returns false, and changes nothing, if so many
-/// members are unreachable that the snapshot would have to be restarted at once.
+/// Starts a snapshot, which delivers all current keys, and moves the cursors to the ends of the logs. Returns false,
+/// and changes nothing, if so many members are unreachable that the snapshot would have to be restarted at once.
 bool Followers::begin_snapshot(Call& call, tables::ServedTable& table) {
     Position next = call.position;
     Epoch began = next.epoch;
@@ -232,7 +234,8 @@ bool Followers::begin_snapshot(Call& call, tables::ServedTable& table) {
 void Followers::list_keys(const port::Turn& turn, Call& call, tables::ServedTable& table) {
     const Position& position = call.position;
     call.stage = Call::Stage::listing;
-    // A snapshot that must be restarted lists no more keys, because finishing it would claim that nothing is missing.
+    // If records were missed during the snapshot, it has to start again. It lists no more keys, because completing it
+    // would tell the follower that nothing is missing.
     const bool lists = position.snapshot && !position.needs_snapshot;
     const bool is_past_share = lists && position.tokens.last < position.snapshot->after.token;
     if (is_past_share) call.listing.emplace();
@@ -250,8 +253,8 @@ void Followers::read_keys(const port::Turn& turn, Call& call, tables::ServedTabl
     const Instant now = turn.now.steady;
     const std::size_t allowed = parts_.limits.requests_in_flight / in_flight_part;
     const std::size_t room = std::clamp<std::size_t>(allowed - std::min(allowed, reads_), 1, reads_at_once_most);
-    // Reads get half of the remaining time, so that a key that times out leaves time for the others. The first reads
-    // are made however late it is, so that a slow member or listing cannot keep the feed from advancing.
+    // Reads get half of the remaining time, so that a key that times out leaves time for the others. A page's first
+    // reads are made even after the deadline, so that a slow member or listing cannot stop the feed from advancing.
     const Duration time = std::max(Duration{(call.deadline - now).us / 2}, Duration{call.timeout.us / 8});
     const bool has_time = now + time < call.deadline || call.page->is_empty();
     const std::vector<std::size_t> numbers = has_time ? call.page->choose(room) : std::vector<std::size_t>{};
@@ -272,7 +275,8 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     const PageBuilder::Page page = call.page->finish(position);
     const std::uint32_t unreachable = count_unreachable(logs);
     const bool is_cut_off = 2 * std::size_t{unreachable} >= logs.size();
-    // While nodes are down, a key that could not be read will fail again, so the call waits for other changes instead.
+    // While some nodes are down, a key that could not be read is expected to fail again. A waiting call therefore does
+    // not report that failure, and waits for other changes instead.
     const bool expects_failure = page.is_held && unreachable != 0 && !is_cut_off && call.waits;
     if (const auto& failure = call.page->failure() && !expects_failure ? call.page->failure() : call.listing_failure;
         failure && !page.has_moved)
@@ -302,14 +306,16 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     if (followed.is_caught_up && std::ranges::any_of(position.logs, &LogCursor::has_gap) && may_extend(position))
         for (std::size_t place = 0; place < logs.size(); ++place)
             if (logs[place].is_fetched()) position.logs[place].is_bridged = position.logs[place].has_gap();
-    // A position with a new member list is returned at once, so that the client has it before a new member can leave.
+    // If the position's list of members has changed, return it at once. The client must know of a new member before
+    // that member can leave again, or the loss of its log would go unnoticed.
     if (page.has_moved || position.epoch != call.given_epoch || position.epoch != parts_.agreed().epoch()) {
         parts_.guard.charge(position.table, page.changes.size());
         delivered_.add(static_cast<std::int64_t>(page.changes.size()));
         return answer(turn, call, followed, page.changes);
     }
     if (position.needs_snapshot && !call.waits) return fail_call(turn, call, too_few_logs());
-    // After an error, clients retry at another node, which may reach more members than this one.
+    // Fail rather than wait if half of the members are unreachable or the call does not wait. The client then retries
+    // at another node, which may reach more members.
     if (!is_covered && unreachable != 0 && (is_cut_off || !call.waits))
         return fail_call(turn, call, too_few_to_catch_up(unreachable, logs.size()));
     if (!followed.is_caught_up) call.wait_until = std::max(call.wait_until, call.began + stalled_pause);
@@ -317,7 +323,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     wait(now, call, followed);
 }
 
-/// Estimates the lag due to unreachable members, as the longest time for which this node could not read such a log.
+/// Estimates the lag that unreachable members cause: the longest time for which one of their logs has gone unread.
 Duration Followers::lag_of_missing_logs(Instant now, const Call& call) const {
     Instant since = now;
     for (std::size_t place = 0; place < call.fetch->logs.size(); ++place)
@@ -439,8 +445,9 @@ void Followers::hear(Instant now, NodeId from, const WriteNotice& notice) {
     }
 }
 
-/// Handles a lost connection. If the member had promised to report its next write, the waiting calls are woken, since
-/// that notice may be lost. Otherwise they are not, or a failing member would wake them at every poll.
+/// Handles a lost connection. If the member had promised to report its next write, that notice may be lost, so the
+/// waiting calls are woken. They are not woken otherwise, because a member that keeps failing would then wake them at
+/// every poll.
 void Followers::lost(Instant now, NodeId node) {
     logs_.lost(node);
     if (logs_.has_promise(node)) hear(now, node, WriteNotice{});

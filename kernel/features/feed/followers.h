@@ -29,7 +29,7 @@ public:
     void hear(Instant now, NodeId from, const LogResponse& response) { logs_.hear(now, from, response); }
     void hear(Instant now, NodeId from, const WriteNotice& notice);
     void lost(Instant now, NodeId node);
-    /// Ends all waits, so that the followers call again and are checked against the current cluster metadata.
+    /// Ends all waits, so that the followers call again and their permissions and positions are checked afresh.
     void end_waits(const port::Turn& turn);
     /// Fails all calls, because the node is stopping.
     void close(const port::Turn& turn);
@@ -55,7 +55,9 @@ private:
         Instant timer = port::never;
         Instant deadline{0};                ///< The deadline of the current attempt.
         Instant notified_at = port::never;  ///< When a write was first reported during the current attempt.
-        bool may_heal = false;  ///< The attempt began after the logs' gaps were repaired, so it may clear them.
+        /// This attempt may clear the position's gaps, because it began after anti-entropy had replicated the missed
+        /// writes.
+        bool may_heal = false;
         std::shared_ptr<Fetch> fetch;
         Token listed_through = 0;
         std::optional<Listing> listing;
@@ -99,7 +101,8 @@ private:
     std::map<std::uint32_t, Call> calls_;
     std::set<std::pair<Instant, std::uint32_t>> timers_;
     std::set<std::pair<LogClient::Share, std::uint32_t>> by_share_;
-    std::map<LogClient::Share, Instant> gathering_;  ///< Until when to await other replicas' notices of a write.
+    /// For each followed range, how long to wait for the other replicas to report the same write.
+    std::map<LogClient::Share, Instant> gathering_;
     std::deque<std::uint32_t> queue_;  ///< Calls that wait until fewer attempts are running. Some may have ended.
     std::uint32_t last_id_ = 0;
     std::size_t attempts_ = 0, reads_ = 0;  ///< The numbers of attempts and of key reads in progress.

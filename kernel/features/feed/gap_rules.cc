@@ -44,7 +44,8 @@ void follow_members(Position& position, const ledger::Agreed& state) {
         const auto log = known.extract(member.node);
         position.logs.push_back(log.empty() ? LogCursor{member.node, LogCursor::State::joined, 0, position.epoch}
                                             : log.mapped());
-        // A force-removed member counts as a gap even if it responds, as it may have held the only copy of a write.
+        // Assume that records of a force-removed member were missed, even if it still responds, because it may have
+        // held the only copy of a write.
         if (std::ranges::binary_search(state.move.dead, member.node)) note_gap(position.logs.back(), 0);
     }
     position.lost_logs += static_cast<std::uint32_t>(known.size());
@@ -75,7 +76,8 @@ void note_repairs(Position& position, const Fetch& fetch, bool heals) {
             cursor.state = LogCursor::State::complete;
             cursor.is_bridged = false;
         }
-        // A reported repair covers only the gap that the request named, not a new gap that this fetch has revealed.
+        // The member's report that a gap is repaired refers to the gap named in the request. It does not apply if this
+        // fetch has revealed a new gap.
         if (fetch.logs[place].is_gap_repaired && cursor.state == LogCursor::State::gap && !has_lost_held(fetch, place))
             cursor.state = LogCursor::State::repaired;
     }

@@ -3,8 +3,8 @@
 // Every write eventually reaches all replicas of its key, and each of them logs it. A *gap* means that the follower has
 // missed records of one replica's log. One gap is harmless: the follower reads the key after the other replicas have
 // logged the write, and any quorum includes one of them. Two gaps among a partition's replicas can hide a write, and so
-// can one gap if a quorum is a single replica. A gap is forgotten once its writes have reached all replicas and all
-// logs have then been read to their ends.
+// can one gap if a quorum is a single replica. A gap is cleared in two steps: anti-entropy brings its writes to all
+// replicas, and the follower then reads all logs to their ends.
 #pragma once
 
 #include "features/feed/log_client.h"
@@ -21,7 +21,8 @@ void follow_members(Position& position, const ledger::Agreed& state);
 void note_gap(LogCursor& log, std::uint64_t end);
 /// Whether a quorum at this level is a single replica in any ring that is in use. Fails if the level cannot be served.
 Result<bool> is_unreplicated(ring::Placement& placement, const ring::Topology& topology, Level level);
-/// If `heals`, clears the gaps that were repaired earlier. Then marks the gaps that `fetch` reports as repaired.
+/// Marks the gaps whose writes, according to `fetch`, have reached all replicas. With `heals`, it first clears the gaps
+/// that an earlier call marked in this way.
 void note_repairs(Position& position, const Fetch& fetch, bool heals);
 /// Marks the cursors whose logs, according to `fetch`, no longer have the records that the follower needs.
 void note_gaps(Position& position, const Fetch& fetch);

@@ -1,8 +1,9 @@
 // Handles positions from an epoch that this node has not reached. Event loop only.
 //
 // Usually the node merely lags behind, and the follower must try again. But if all nodes were restored from earlier
-// copies, that epoch never comes. The evidence for this is that every member, asked some time after the position was
-// first seen here, reports an earlier epoch. A majority would not do, because it may have yet to learn of a decision.
+// copies, that epoch never comes. To detect this, the node waits a few seconds and then asks every member for its
+// epoch. The cluster was restored if all of them report an earlier one. Asking a majority is not enough, because those
+// nodes may not have heard of the latest epoch yet.
 #pragma once
 
 #include <map>
@@ -25,11 +26,11 @@ private:
 
     const Parts& parts_;
     LogClient& logs_;
-    std::map<std::uint64_t, Instant> first_seen_;  ///< When each position was first seen, by its hash.
+    std::map<std::uint64_t, Instant> first_seen_;  ///< When this node first saw each position, by the position's hash.
     std::shared_ptr<Fetch> survey_;
     Instant survey_began_{0};
     Epoch surveyed_in_;
-    Instant confirmed_at_{0};  ///< At this time, no member had an epoch after `confirmed_`.
+    Instant confirmed_at_{0};  ///< The time of the last survey, at which no member had an epoch after `confirmed_`.
     Epoch confirmed_;
     std::size_t silent_ = 0;  ///< The number of members whose epoch the last survey did not learn.
 };

@@ -6,7 +6,7 @@ namespace ashlar::feed {
 namespace {
 
 constexpr Duration silent_member_pause = seconds(1);
-/// A member that is an epoch behind is polled this often, so that positions soon record that it has caught up.
+/// A member that is an epoch behind is polled this often, so that followers' positions soon record its new epoch.
 constexpr Duration lagging_member_pause = milliseconds(200);
 /// A fetch asks all members together for about 8 pages of records, but asks each member for at least 64 records.
 constexpr std::size_t pages_asked = 8, records_asked_least = 64;
@@ -112,8 +112,9 @@ void LogClient::give_up(Instant now, Fetch& fetch) {
     fetch.awaited = 0;
 }
 
-/// Records that a member has promised to report its next record, and which part of its log has no relevant records.
-/// Only this response extends that part. The absence of notices proves nothing, because a notice can be lost.
+/// Records that a member has promised to report its next record, and which range of its log is known to have no records
+/// for the followed tokens. Only a response can extend that range. The absence of notices proves nothing, because a
+/// notice can be lost.
 void LogClient::keep_promise(const Pending& pending, FetchedLog& log) {
     if (quiet_.size() >= promises_most) return;
     Quiet& quiet = quiet_[{pending.node, pending.share}];

@@ -39,8 +39,8 @@ struct FetchedLog {
 /// The records fetched from all members of a position, in the order of Position::logs.
 struct Fetch {
     std::vector<FetchedLog> logs;
-    /// For each cursor with LogCursor::held set, the records from `held` up to `next`, which are read again. This is
-    /// empty if there is no such cursor.
+    /// For each cursor that has passed an unreadable key (LogCursor::held), the records from that key up to the cursor,
+    /// which are read again. This is empty if there is no such cursor.
     std::vector<FetchedLog> held;
     std::size_t awaited = 0;
 };
@@ -51,7 +51,7 @@ public:
     struct Options {
         std::uint32_t limit = 0;
         bool subscribes = false;
-        bool trusts_notices = false;  ///< A member that has promised a notice is not asked.
+        bool trusts_notices = false;  ///< Skips the members that have promised to report their next write.
     };
 
     LogClient(const Parts& parts, const Send& send) : parts_(parts), send_(send) {}
@@ -73,7 +73,8 @@ public:
     Instant unread_since(NodeId node) const;
 
 private:
-    /// A range of a member's log without records for the followed tokens. The member will report its next such record.
+    /// A range of a member's log that has no records for the followed tokens. The member has promised to report when it
+    /// next appends a record for them.
     struct Quiet {
         std::uint64_t from = 0, end = 0;
         Epoch epoch;
@@ -87,7 +88,8 @@ private:
         std::uint64_t cursor = 0;
         Instant sent;
         std::function<void()> on_complete;
-        std::uint64_t until = 0;  ///< For records that are read again (LogCursor::held), where they end.
+        /// If the records are being read again after an unreadable key (LogCursor::held), the cursor at which to stop.
+        std::uint64_t until = 0;
     };
     void ask(const port::Turn& turn, LogRequest request, const Pending& pending);
     bool answer_from_promise(Instant now, const Share& share, const LogCursor& cursor, FetchedLog& log) const;

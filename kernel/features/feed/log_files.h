@@ -1,8 +1,8 @@
 // The directory `feed` in the data directory. It has one file for each closed segment of a change log and, after a
 // clean stop, the *seal*, which is a file that lists them.
 //
-// A start removes the seal durably before the node serves. After a crash there is none, so the logs begin again, which
-// is how followers learn that records may be missing. All methods block.
+// A start removes the seal durably before the node serves. After a crash there is therefore no seal, and the node
+// starts new, empty logs. That is how followers learn that records may be missing. All methods block.
 #pragma once
 
 #include <map>

@@ -15,7 +15,7 @@ public:
         : parts_(parts), send_(send), logs_(logs), subscriptions_(subscriptions) {}
 
     void hear(const port::Turn& turn, NodeId from, const LogRequest& request);
-    /// Forgets which records anti-entropy has replicated, because some logs may have been started afresh.
+    /// Forgets how far into each log anti-entropy has replicated the writes, because some logs may have been replaced.
     void forget_repairs();
     void close() { is_closed_ = true; }
 
@@ -23,7 +23,9 @@ private:
     /// Tracks how far into one change log anti-entropy has replicated the writes.
     struct Repairs {
         std::uint64_t through = 0;  ///< The writes before this cursor have reached all replicas.
-        std::optional<std::pair<Instant, std::uint64_t>> awaited;  ///< The next `through`, once repair passes the time.
+        /// A time, and the end of the log at that time. That cursor becomes `through` once anti-entropy has verified
+        /// all data as of the time.
+        std::optional<std::pair<Instant, std::uint64_t>> awaited;
     };
     bool is_repaired(Instant now, TableId table, const ChangeLog& log, std::uint64_t gap_end);
     void refuse(const port::Turn& turn, NodeId from, wire::Ref ref, const Error& error);

@@ -19,7 +19,7 @@ inline constexpr Duration subscription_time = seconds(30);
 struct LogRequest {
     enum class From : std::uint8_t {
         cursor,
-        beginning,  ///< The member joined the cluster after the epoch `joined_after`.
+        beginning,  ///< The whole log, for a member that joined after the epoch `joined_after`.
         end,
     };
     wire::Ref ref;
@@ -45,7 +45,7 @@ struct LogResponse {
     wire::Fault fault;
     Epoch epoch;
     bool has_gap = false;  ///< The log no longer has the requested cursor, so `next` is its end.
-    /// All replicas hold everything that this member held when its log ended at LogRequest::gap_end.
+    /// The writes that the follower missed, up to LogRequest::gap_end, have since reached all replicas.
     bool is_gap_repaired = false;
     bool is_subscribed = false;
     std::uint64_t next = 0;  ///< The cursor after the records that were examined.

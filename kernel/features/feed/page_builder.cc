@@ -43,7 +43,8 @@ void PageBuilder::add(View key, std::vector<std::size_t>& numbers) {
     keys_.push_back({key});
 }
 
-/// Chooses the keys that failed earlier. They are retried first, since rereading later records is useless if they fail.
+/// Chooses the keys that could not be read for an earlier page. They are retried first, because there is no point in
+/// reading the records after them again while they still fail.
 std::vector<std::size_t> PageBuilder::choose_held_keys(std::size_t most) {
     std::vector<std::size_t> numbers;
     for (const FetchedLog& log : fetch_->held)
@@ -60,8 +61,9 @@ std::vector<std::size_t> PageBuilder::choose(std::size_t most) {
     if (!std::exchange(has_tried_held_, true)) numbers = choose_held_keys(most);
     if (!numbers.empty()) return numbers;
 
-    // No more records are chosen once any log has used up its fetched records but has more to fetch. The replicas'
-    // records of one write then tend to fall into the same page, which delivers the key only once.
+    // Stop choosing records as soon as one log has no fetched records left but more to fetch. This keeps the logs in
+    // step, so that the replicas' records of one write usually fall into the same page and the key is delivered only
+    // once.
     bool takes_records = true;
     using Head = std::pair<Instant, std::size_t>;
     std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
@@ -126,7 +128,7 @@ void PageBuilder::failed(std::size_t number, const Error& error) {
 void PageBuilder::finish_snapshot(Position& position, Page& page) {
     const std::vector<request::ScanPlace>& keys = listing_->keys;
     (void)is_open(keys, listed_);
-    // Keys without a value are not delivered, because the follower infers at the snapshot's end that they are absent.
+    // A snapshot omits keys without a value. When it ends, the follower knows that all omitted keys are absent.
     for (std::size_t i = 0; i < listed_.read; ++i)
         if (Key& key = *find(keys[i].key); !key.versions.empty()) key.is_delivered = true;
     const bool is_whole = listed_.read == keys.size();

@@ -2,9 +2,9 @@
 // out how far the cursors may advance. This is a plain value: followers.h does the reads.
 //
 // A cursor passes a record only if the page delivers its key, and the key is always read after the record was fetched.
-// The exception is a key that cannot be read, which must not hold up the keys behind it. The cursor passes its record
-// too, but is then *held* there: each page tries that key again, and once it succeeds, the records in between are read
-// a second time.
+// The exception is a key that cannot be read, which must not delay the keys behind it. The cursor moves past that key's
+// record too, but remembers its place in LogCursor::held. Each page tries the key again, and once the read succeeds,
+// the log is read a second time from that place.
 #pragma once
 
 #include <deque>
@@ -16,7 +16,7 @@
 
 namespace ashlar::feed {
 
-/// The next keys of a snapshot, all within the follower's share.
+/// The next keys that a snapshot delivers, all within the follower's token range.
 struct Listing {
     std::vector<request::ScanPlace> keys;
     std::optional<request::ScanPlace> next;  ///< Where the snapshot continues after them, unless it ends.
@@ -27,7 +27,7 @@ public:
     struct Bounds {
         std::size_t keys = 0;
         std::size_t bytes = 0;
-        bool may_hold = false;  ///< A cursor may skip an unreadable key (LogCursor::held).
+        bool may_hold = false;  ///< A cursor may move past an unreadable key and retry it later (LogCursor::held).
     };
     struct Page {
         std::vector<port::ReplyItem> changes;  ///< These point into the builder.
@@ -70,7 +70,7 @@ private:
     /// A sequence of records from one log: either the new records, or those that are read again (LogCursor::held).
     struct Lane {
         const FetchedLog* log = nullptr;
-        bool passes = false;  ///< The lane continues past a key that cannot be read.
+        bool passes = false;  ///< Later records may be delivered even if an earlier key cannot be read.
         Progress progress = {};
     };
     Key* find(View key);
@@ -89,7 +89,8 @@ private:
     Bounds bounds_;
     std::vector<Lane> lanes_;  ///< One for each of Fetch::logs, followed by one for each of Fetch::held.
     bool has_tried_held_ = false;
-    std::size_t certain_ = 0;  ///< The index of a key that is kept even on a full page, so that the feed advances.
+    /// The index of a key that is delivered even if the page is over its size limit, so that the feed always advances.
+    std::size_t certain_ = 0;
     Progress listed_;
     std::deque<Key> keys_;
     std::map<View, std::size_t> numbers_;

@@ -8,7 +8,8 @@
 
 namespace ashlar::feed {
 
-/// A waiting client is answered this long after the first replica reports a write, so that it is woken only once.
+/// After the first replica reports a write, a waiting client is answered only after this delay, so that the other
+/// replicas' reports of the same write do not wake it again.
 inline constexpr Duration gather_time = milliseconds(10);
 /// A call continues without a member that has not responded for this long.
 inline constexpr Duration response_time_most = milliseconds(500);

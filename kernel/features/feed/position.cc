@@ -110,7 +110,8 @@ Result<TokenRange> tokens_of_share(std::int32_t share, std::int32_t shares) {
     if (shares < 1 || shares > shares_most || share < 1 || share > shares)
         return fail(Code::invalid_request, kit::text("there is no share ", share, " of ", shares,
                                                      ": shares count from 1, and there are at most ", shares_most));
-    // This is floor(2^64 * before / shares), by long division in two steps. It wraps to 0 after the last share.
+    // Computes floor(2^64 * before / shares) by long division in two steps. The end of the last share wraps around to
+    // 0.
     const auto border = [divisor = static_cast<std::uint64_t>(shares)](std::int32_t before) {
         const std::uint64_t high = static_cast<std::uint64_t>(before) << 32;
         return (high / divisor << 32) + (high % divisor << 32) / divisor;

@@ -29,7 +29,8 @@ struct LogCursor {
     Epoch gap_since = {};       ///< The missed records are from this epoch or later.
     /// The first record before `next` whose key could not be read, or 0. The log is read again from there.
     std::uint64_t held = 0;
-    /// The follower has caught up since the gap, so the other logs have supplied the gap's acknowledged writes.
+    /// The follower has caught up since the gap, so it has received the missed writes, if they were acknowledged, from
+    /// the other replicas' logs.
     bool is_bridged = false;
     bool has_gap() const { return state >= State::gap; }
     bool operator==(const LogCursor&) const = default;
@@ -50,11 +51,14 @@ struct Position {
     Epoch epoch;                  ///< The epoch whose members `logs` lists.
     std::vector<LogCursor> logs;  ///< Sorted by node.
     std::uint32_t lost_logs = 0;  ///< The number of members that have left with records that were not read.
-    /// A quorum has been a single replica since the follower last caught up, so a gap in one log can hide a write.
+    /// At some time since the follower last caught up, a quorum was a single replica. A gap in one log can then hide a
+    /// write.
     bool was_unreplicated = false;
     bool needs_snapshot = false;  ///< A snapshot is due, but too many members are unreachable to begin it.
     bool is_behind = false;       ///< The last page did not reach the end of the logs.
-    bool snapshot_first = false;  ///< The snapshot and the logs take turns to supply the first key of a page.
+    /// Whether the next page begins with a key of the snapshot. Pages alternate, so that neither the snapshot nor the
+    /// logs are starved.
+    bool snapshot_first = false;
     std::optional<Snapshot> snapshot;
 
     Level level() const { return is_local ? Level::local_quorum : Level::quorum; }

@@ -8,10 +8,12 @@
 namespace ashlar::feed {
 namespace {
 
-/// If a replica could not be subscribed to, its writes go unnoticed, so watchers are told to read again after this
-/// time. The pause is short for a replica of an earlier release, which takes writes, and longer for an unreachable one.
+/// If subscribing at a replica fails, its writes go unnoticed, so watchers are told to read again after one of these
+/// pauses. The pause is short if the replica runs a release without watches, because it still accepts writes, and
+/// longer if the replica is unreachable.
 constexpr Duration older_replica_pause = seconds(1), absent_replica_pause = seconds(5);
-/// The subscriptions of a token are kept this long for a client that is reading and will wait again.
+/// After the last client has stopped waiting for a token, its subscriptions are kept this long, because the client is
+/// probably reading the key and will wait again.
 constexpr Duration unwatched_time = seconds(5);
 constexpr std::size_t topics_per_wait = 4;
 
@@ -89,7 +91,8 @@ void Watches::hear(NodeId from, const WatchResponse& response) {
 void Watches::notify(Instant now, NodeId from, const Key& key, Topic& topic) {
     const auto replica = std::ranges::find(topic.replicas, from, &Replica::node);
     if (replica == topic.replicas.end() || replica->state == Replica::State::absent) return;
-    // A replica that fails before it confirms the subscription wakes no clients, because it may fail at every attempt.
+    // If the connection fails before the replica has confirmed the subscription, the clients are not woken. Otherwise a
+    // replica that fails at every attempt would wake them constantly.
     if (replica->state == Replica::State::asked) {
         replica->state = Replica::State::absent;
         topic.expires = std::min(topic.expires, now + older_replica_pause);
@@ -166,7 +169,7 @@ void Watches::pump(const port::Turn& turn) {
 }
 
 void Watches::end_all(const port::Turn& turn) {
-    // The clients get a watch token (mark) that matches no subscription, so that their next wait subscribes afresh.
+    // The clients get a mark that matches no round of subscriptions, so that their next wait subscribes afresh.
     const std::uint64_t unknown = parts_.run_id;
     for (const auto& [key, topic] : std::exchange(topics_, {}))
         for (const Waiter& waiter : topic.waiters) answer(turn, waiter.ticket, unknown, true);

@@ -11,12 +11,13 @@ namespace ashlar::serial {
 namespace {
 
 constexpr std::size_t past_spans_usual = 3, past_spans_max = 8, current_spans_max = 64;
-/// Spans this far apart are merged only if there are more than `past_spans_max`. Such gaps come from wrong clocks, and
-/// the true time may lie inside one, so a merged span could cause new request IDs to be rejected.
+/// Spans that are this far apart are merged only if there are more than `past_spans_max`. Such a gap comes from a wrong
+/// clock. The true time may lie inside the gap, in which case a merged span would cause new request IDs to be rejected.
 constexpr Duration long_span_gap = seconds(3'600);
 /// The most bits set in a span's Bloom filter. That is about ten IDs, and gives a false positive rate of 1.6%.
 constexpr int filter_bits_max = 30;
-/// Spans closer than this are merged. A span that was in the future also stays current for this long after its end.
+/// Spans that are closer together than this are merged. It is also how long a span that was dated in the future still
+/// counts as current (is_current()) after the clock has passed its end.
 constexpr Duration span_gap_least = seconds(10);
 /// An ID that is ahead of the leader's clock by less than this is ordinary skew, and does not count as from the future.
 constexpr Duration usual_client_lead = seconds(1);
@@ -25,7 +26,8 @@ constexpr Duration usual_client_lead = seconds(1);
 // milliseconds replace the time and the fingerprint.
 constexpr std::uint8_t span_is_first = 1, span_of_retries = 2, span_was_ahead = 4;
 
-/// Whether a record encodes a span. Spans look like refused first attempts, for which no real record is ever stored.
+/// Whether a record encodes a span. A span is stored with the flags of a refused request that is not a retry. That is
+/// unambiguous, because such a request never gets a real record.
 bool is_span(const kit::SerialRecord& record) {
     return record.outcome == kit::SerialRecord::Outcome::refused && !record.repeated;
 }
@@ -154,7 +156,8 @@ void ForgottenIds::add(Spans& spans, const Span& one) const {
     enforce_limits(spans.sorted);
 }
 
-/// Merges spans that are close in time. Current spans are merged only while their Bloom filter stays selective.
+/// Merges spans that are close in time. A span that new request IDs may still fall into is merged only while its Bloom
+/// filter keeps a low false positive rate.
 void ForgottenIds::merge_neighbours(std::vector<Span>& spans) const {
     std::size_t kept = 0;
     for (std::size_t i = 1; i < spans.size(); ++i) {
@@ -176,7 +179,8 @@ void ForgottenIds::enforce_limits(std::vector<Span>& spans) const {
         return static_cast<std::size_t>(
             std::ranges::count_if(spans, [&](const Span& span) { return is_current(span) == current; }));
     };
-    // The cost of a merge is the gap divided by its age. Long, recent gaps are kept, as the true time may be in one.
+    // Prefer to merge across gaps that are short relative to their age. A long, recent gap may contain the true time,
+    // and closing it would reject new request IDs.
     const auto gap_for_its_age = [this](const Span& a, const Span& b) -> std::optional<double> {
         if (is_current(a) || is_current(b)) return std::nullopt;
         return static_cast<double>(b.first.us - a.last.us) /

@@ -1,12 +1,14 @@
 // A bounded summary of the request IDs whose records a key of a serial table has dropped.
 //
-// The summary may claim an ID that it was never given, but it never denies one. IDs contain a timestamp, and the
-// summary consists of time spans, each with a small Bloom filter. A single high-water mark would be enough for safety,
-// but one ID from a clock that is hours fast would then cover the IDs of all other clients for hours. The leader's
-// clock decides only which spans are merged, so a wrong clock can make the summary less precise, but not wrong.
+// Like a Bloom filter, the summary has false positives but no false negatives. IDs contain a timestamp, and the summary
+// consists of time spans, each with a small Bloom filter. Storing only the latest dropped timestamp (a high-water mark)
+// would be safe too. However, one ID from a clock that is hours fast would then make all other clients' IDs look
+// dropped for hours. The leader's clock decides only which spans are merged, so a wrong clock can make the summary less
+// precise, but not wrong.
 //
-// The entry keeps the high-water marks too. The spans are stored as pseudo-records in front of the real records. A
-// leader that does not know them drops the first span before any real record, and the marks alone apply from then on.
+// The entry also stores the high-water marks. The spans are stored as pseudo-records in front of the real records. A
+// leader of an older release takes them for the oldest records, and so drops the first span before any real record.
+// From then on only the high-water marks are used.
 #pragma once
 
 #include <array>
@@ -23,9 +25,10 @@ public:
 
     /// Whether a record with this ID may have been dropped.
     bool may_hold(const RequestId& id) const { return all_.may_hold(id); }
-    /// Like may_hold(), but only for the records left by retries and by `settle` calls, which ask for an outcome.
+    /// Like may_hold(), but only for the records of retries and of `settle` calls, which resolve an unknown outcome.
     bool may_hold_retry(const RequestId& id) const { return retries_.may_hold(id); }
-    /// Whether another retry whose ID is dated in the future may be recorded. Too many would block others' writes.
+    /// Whether the summary has room for another retry whose ID is dated in the future. The number is limited, because
+    /// the spans of too many such IDs would have to be merged, and would then cover other clients' new IDs.
     bool has_room_for_retry_ahead() const;
 
     void add(const RequestId& id, bool was_retry);

@@ -12,11 +12,13 @@ namespace {
 /// Libraries before API version 7 send fully random request IDs. An ID that lacks the mark of mark_as_timed() is
 /// therefore taken to begin with a timestamp only if that time is within this distance of the clock.
 constexpr Duration id_time_span = seconds(86'400);
-/// An unmarked ID dated up to this far ahead is remembered by its time, which a leader with a fast clock may accept.
+/// A request ID without the mark of mark_as_timed() may still begin with a timestamp if that is at most this far in the
+/// future. Such an ID is remembered by its time, because a later leader with a fast clock may treat it as timestamped.
 constexpr Duration id_lead_remembered = seconds(366 * 86'400);
 /// An entry that is further ahead of the clock than this was written under a wrong clock.
 constexpr Duration wrong_clock_lead = seconds(60);
-/// An entry keeps its last record of a first attempt (see find_anchor()) only if at most this many records follow it.
+/// To let replicas extend their RecordHistory, an entry keeps its records back to the last request that was not a retry
+/// (see find_anchor()), but only if that is at most this many records back.
 constexpr std::size_t anchor_distance_max = 4 * KeyChanges::records_max;
 
 bool is_marked_as_timed(const RequestId& id) {
@@ -53,7 +55,8 @@ SerialResponse serial_failure(Code code, View detail, bool may_have_landed) {
 KeyChanges::KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch,
                        const RecordHistory::Log* history)
     : entry_(latest), times_(times), forgotten_(entry_, times.now), records_(scratch), history_(history) {
-    // A value that expired before the agreed purge time may be gone elsewhere, so it expires even if this clock lags.
+    // A value that expired before the cluster's purge cutoff may already have been purged on other replicas. It is
+    // therefore treated as expired, even if this node's clock is slow and says otherwise.
     if (entry_.is_over(times_.purged_before) && entry_.last_time() < times_.purged_before) expire_now();
     expire();
 }
@@ -73,7 +76,8 @@ SerialResponse KeyChanges::apply(const SerialRequest& asked) {
     using Noted = kit::SerialRecord::Outcome;
     if (asked.kind == Kind::get) {
         SerialResponse out = shown(Outcome::done, !asked.without_value);
-        // The last write's ID lets a mirror tell a removed key from a lost one. The value 1 means that there is none.
+        // Report who wrote last, so that a mirror can tell a removed key from a lost one. The placeholder 1 means that
+        // no write is known.
         if (entry_.writer > 1) out.writer = entry_.writer;
         return out;
     }
@@ -161,8 +165,9 @@ std::optional<SerialResponse> KeyChanges::recall(const SerialRequest& asked) con
     return check_age(asked, may_be_forgotten);
 }
 
-/// Whether this request's record may have been dropped. A first attempt can only have been overtaken by its own retry,
-/// so it is checked only against dropped retries. Clients that queue for a busy key are therefore not rejected.
+/// Whether this request's record may have been dropped. A retry is checked against all dropped records. A first attempt
+/// can already have a record only if its own retry arrived earlier, so it is checked only against the dropped records
+/// of retries. That keeps first attempts that have queued for a busy key from being rejected.
 bool KeyChanges::may_have_dropped(const SerialRequest& asked) const {
     return asked.repeated ? forgotten_.may_hold(asked.request) : forgotten_.may_hold_retry(asked.request);
 }
@@ -265,7 +270,7 @@ void KeyChanges::note(const SerialRequest& asked, kit::SerialRecord::Outcome out
 }
 
 /// Returns how many of the newest records the entry must keep, so that replicas can append them to their RecordHistory.
-/// These are the records of this round, plus the earlier ones back to the last first attempt (find_anchor()).
+/// These are the records of this round, and the earlier ones back to the last request that was not a retry.
 std::size_t KeyChanges::records_needed() const {
     const std::size_t earlier = entry_.record_count() - noted_;
     const auto anchor = find_anchor(entry_.records.substr(0, earlier * kit::SerialRecord::bytes));
@@ -273,7 +278,7 @@ std::size_t KeyChanges::records_needed() const {
 }
 
 /// Drops the entry's surplus request records, oldest first. Among recent records, those of retries are dropped last,
-/// because forgetting one can cause first attempts to be rejected.
+/// because once one of them is dropped, first attempts with an ID of similar age may be rejected too.
 void KeyChanges::forget_records() {
     if (noted_ == 0) return;
     const std::size_t needed = records_needed();
@@ -302,8 +307,8 @@ Bytes KeyChanges::finish(const kit::SerialBallot& ballot) {
     forget_records();
     entry_.ballot = ballot;
     ++entry_.step;
-    // A tombstone is dated after the current purge time, so it can be purged only in a later epoch. By then replicas
-    // reject delayed writes from this epoch, which could otherwise bring the value back.
+    // Give a tombstone a time after the current purge cutoff, so that it cannot be purged before a later epoch. By then
+    // replicas reject delayed writes from this epoch, which could otherwise bring the value back.
     if (!entry_.has_value) {
         entry_.time = next_time();
         entry_.writer = std::max<std::uint64_t>(entry_.writer, 1);

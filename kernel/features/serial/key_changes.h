@@ -14,7 +14,8 @@
 
 namespace ashlar::serial {
 
-/// Sets bytes 6 and 7 of a request ID to the mark that declares its first six bytes to be a timestamp, however old.
+/// Marks a request ID, in bytes 6 and 7, as beginning with a timestamp. The timestamp is then trusted however old it
+/// is.
 inline void mark_as_timed(RequestId& id) {
     id.bytes[6] = 'm';
     id.bytes[7] = 's';
@@ -69,7 +70,8 @@ private:
     Bytes& records_;
     const RecordHistory::Log* history_;
     View growth_refusal_;
-    std::size_t noted_ = 0;  ///< The records added in this round. If not 0, `records_` holds all records.
+    /// The number of records added in this round. If it is not 0, `records_` holds all of the entry's records.
+    std::size_t noted_ = 0;
     bool changed_ = false;
 };
 

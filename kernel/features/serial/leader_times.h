@@ -10,9 +10,10 @@ struct LeaderTimes {
     /// The agreed time up to which tombstones may be purged. Every new write gets a later timestamp. This time never
     /// decreases, so it can be ahead of `now` after fast clocks have been corrected.
     WallTime purged_before{0};
-    /// The earliest time for a new write, because the members may later agree to purge up to this time.
+    /// The earliest timestamp for a new write. The members may still agree to purge tombstones up to this time.
     WallTime writes_from{0};
-    /// Request IDs with times in (recent_from, recent_until] are too recent to have been purged.
+    /// A request ID with a time in (recent_from, recent_until] was created after the last purge, so its record cannot
+    /// have been purged, even if its time is before `purged_before`.
     WallTime recent_from{0}, recent_until{0};
 
     bool may_be_purged(WallTime id_time) const {

@@ -99,7 +99,7 @@ struct SerialWrite {
 struct SerialVote {
     wire::Ref ref;
     wire::Fault fault;
-    std::uint64_t promised = 0;  ///< If not 0, the replica refused because it has promised this round.
+    std::uint64_t promised = 0;  ///< If not 0, the replica refused because it has promised this higher round.
     bool same = false;           ///< For a read, the replica holds the same entry as the leader.
     View entry;                  ///< The replica's entry if it differs from the leader's, or empty if it has none.
     bool complete = false;       ///< The replica serves reads of the partition, and has all of its data.

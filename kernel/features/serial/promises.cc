@@ -87,7 +87,8 @@ void SerialPromises::stop_leading(TableId table, Token token, const kit::SerialB
     if (Promised& promised = of(table, token); promised.ballot == ballot) promised.leads = false;
 }
 
-/// Whether the purge time can advance by more than a grace period. Smaller steps are not worth the cost of a new epoch.
+/// Whether the tombstone purge cutoff can advance by more than a grace period. Advancing it takes a new epoch, which is
+/// not worthwhile for smaller steps.
 bool SerialPromises::wants_purge() const {
     return catalogue_.wanted_purge() > catalogue_.serial().purged_before + limits_.tombstone_grace;
 }
@@ -99,8 +100,9 @@ void SerialPromises::watch_purge_time(const Now& now) {
     purge_.was_ahead = purge_.was_ahead || purge_.lead > limits_.clock_skew;
 }
 
-/// If fast clocks have left the purge time in the future, new request IDs would look old enough to have been purged.
-/// IDs created since this node learned that purge time cannot have been purged, so they are exempted.
+/// If clocks that were fast have left the purge cutoff in the future, new request IDs would look old enough to have
+/// been purged. An ID that was created after this node learned of the cutoff cannot have been purged, so such IDs are
+/// exempt.
 LeaderTimes SerialPromises::times(const Now& now, WallTime purged_before) {
     watch_purge_time(now);
     LeaderTimes out{now.wall, purged_before, catalogue_.tombstones_from()};
@@ -134,7 +136,8 @@ void SerialPromises::pump(const port::Turn& turn) {
         losses_seen_ = losses;
     };
     propose_at_ = turn.now.steady + propose_pause;
-    // A node that cannot vote on metadata proposes nothing. It will serve reads only in a later epoch anyway.
+    // A node that does not vote on the cluster metadata need not propose an epoch after losing data. It will not serve
+    // reads before a later epoch in any case.
     if (!std::ranges::binary_search(changes_.state().agreed.voters(), catalogue_.self())) return make_up();
     if (!has_lost() && !has_turn_(turn.now.steady, purge_wanted_at_)) return;
     is_proposing_ = true;

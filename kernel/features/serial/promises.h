@@ -1,8 +1,9 @@
 // Tracks the highest Paxos ballot that this node has promised for each serial table partition, and which ones it leads.
 //
-// Promises are kept in memory. The node metadata holds a *lease*, a round number above all of them, and after a restart
-// no round up to the lease is accepted. A promise therefore needs no sync of its own and no garbage collection.
-// Promises from earlier epochs (*terms*) are dropped, because requests from those epochs are rejected anyway.
+// Promises are kept in memory. The node metadata on disk holds only a *lease*, which is a round number above all
+// promised rounds. After a restart, the node rejects every round up to the lease. A promise therefore needs no sync of
+// its own and no garbage collection. Promises from earlier epochs (*terms*) are dropped, because requests from those
+// epochs are rejected anyway.
 //
 // A node that has lost data may also have lost its lease, or votes that are still being counted. It does not vote again
 // until it has obtained a new epoch, which is later than all epochs in which it made promises. Event loop only.
@@ -24,7 +25,8 @@ class SerialPromises {
 public:
     using Edit = std::function<Result<void>(ledger::Agreed&)>;
     using Propose = std::function<void(const port::Turn&, Edit, ledger::Changes::Then)>;
-    /// Whether this node may now propose a metadata change. Takes the time now and when the change was first wanted.
+    /// Whether this node may now propose a metadata change. The arguments are the current time, and the time since
+    /// which the change has been wanted.
     using HasTurn = std::function<bool(Instant, Instant)>;
     /// The reason why a ballot was not promised.
     struct Refusal {
@@ -42,12 +44,13 @@ public:
     /// Gives up `ballot`, because a replica has promised a higher round or a write under it was not confirmed.
     void stop_leading(TableId table, Token token, const kit::SerialBallot& ballot, std::uint64_t round_seen = 0);
 
-    /// Returns the times against which a Paxos round checks request IDs. `purged_before` is the round's purge time.
+    /// Returns the times against which the leader checks request IDs. `purged_before` is the tombstone purge cutoff
+    /// that applies to the round.
     LeaderTimes times(const Now& now, WallTime purged_before);
-    /// Returns a warning for the status if the agreed purge time is ahead of the clock, or else an empty string.
+    /// Returns a warning for the status if the tombstone purge cutoff is ahead of the clock, or else an empty string.
     std::string problem() const;
 
-    /// Proposes the new epochs that serial tables need after a loss of data and for a purge.
+    /// Proposes a new epoch when serial tables need one: after this node has lost data, or to advance the purge cutoff.
     void pump(const port::Turn& turn);
     Instant due() const { return wants_epoch() && !is_proposing_ ? propose_at_ : port::never; }
 
@@ -84,7 +87,7 @@ private:
     struct {
         WallTime before{0};
         Instant known_since{0};
-        Duration lead{0};        ///< How far `before` was ahead of this node's clock at the last check.
+        Duration lead{0};        ///< How far the purge cutoff was ahead of this node's clock at the last check.
         bool was_ahead = false;  ///< The lead has exceeded limits.clock_skew at some check.
     } purge_;
 };

@@ -8,7 +8,8 @@ namespace {
 
 constexpr std::size_t record_bytes = kit::SerialRecord::bytes;
 
-/// Appends the `records` that follow the log's last first attempt (find_anchor()). Returns false if they lack it.
+/// Finds the log's anchor (see find_anchor()) in `records`, and replaces what follows it in the log with what follows
+/// it in `records`. Returns false if `records` does not contain the anchor.
 bool extend_log(Bytes& log, View records) {
     const std::optional<std::size_t> anchor = find_anchor(log);
     if (!anchor) return false;

@@ -16,9 +16,10 @@ namespace ashlar::serial {
 /// Returns the request record with this ID, if there is one. `records` are encoded as in an entry.
 std::optional<kit::SerialRecord> find_record(View records, const RequestId& id);
 
-/// Returns the index of the *anchor* among `records`, which is the last record of a first attempt. A first attempt
-/// reaches only one leader, so two entries that both hold its record have a common ancestor. Leaders drop such a record
-/// before any later one, so an entry that holds the anchor also holds all records since.
+/// Returns the index of the *anchor* among `records`: the last record of a request that was not a retry. The anchor
+/// shows where two lists of records can be joined. A first attempt reaches only one leader, so two entries that hold
+/// its record descend from the same entry. Leaders drop such a record before any later one, so an entry that holds the
+/// anchor also holds all records after it.
 std::optional<std::size_t> find_anchor(View records);
 
 class RecordHistory {

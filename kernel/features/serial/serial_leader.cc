@@ -8,7 +8,8 @@
 namespace ashlar::serial {
 namespace {
 
-/// The leader sends Outcome::working this often, so that the node that forwarded a request does not consider it silent.
+/// While a request is in progress, the leader sends Outcome::working this often, so that the node that forwarded the
+/// request knows that the leader is alive.
 constexpr Duration working_every{SilentNodes::after.us / 2};
 /// After a step has taken this long, the leader stops sending Outcome::working, so that another replica takes over.
 constexpr Duration working_most = seconds(1);
@@ -124,7 +125,8 @@ void SerialLeader::begin_step(const port::Turn& turn, Round& round, Step step) {
     round.votes.next_step();
     const Duration first =
         step == Step::confirming ? std::min(parts_.limits.speculative_read_after, working_every) : working_every;
-    // Only these two steps restart the timer, or a series of quick steps would keep postponing Outcome::working.
+    // The timer sends Outcome::working to the waiting nodes. Only these two steps restart it, because a series of quick
+    // steps would otherwise keep postponing that message.
     if (step == Step::confirming || step == Step::looking_up)
         looks_.set(round.id.index, std::min(turn.now.steady + first, round.until));
 }
@@ -135,7 +137,8 @@ void SerialLeader::pump(const port::Turn& turn) {
 
 void SerialLeader::look_at(const port::Turn& turn, Round& round) {
     const Instant now = turn.now.steady;
-    // Records the unanswered replicas as silent for the slow log. A later response replaces that with its own cause.
+    // For the slow log, record the replicas that have not responded as silent. If one responds later, the cause that it
+    // reports is used instead.
     for (const Voter& voter : round.votes.voters)
         if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self())
             round.waits.note(turn, voter.asked, wire::WaitCause::silent, voter.node);
@@ -163,7 +166,7 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
 
 void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
     if (parts_.catalogue.serial().any) parts_.silent.note(peer, turn.now.steady);
-    // The rounds are listed first, so that those that begin during the loop, on a new connection, are not failed.
+    // Collect the rounds first. Failing one round may begin the next over a new connection, and that one must not fail.
     std::vector<base::SlotId> names;
     for (const auto& [key, id] : by_key_) names.push_back(name_of(rounds_.at(id)));
     for (const base::SlotId name : names) {
@@ -191,8 +194,9 @@ void SerialLeader::reject(const port::Turn& turn, NodeId to, wire::Ref ref, Outc
     respond(turn, to, response);
 }
 
-/// Returns a request's longest wait for the slow log. Queueing is reported only if it took much longer than the
-/// request's own round, because whatever slowed that round has usually slowed the round in front of it too.
+/// Returns a request's longest wait for the slow log. Time spent queueing behind an earlier round is reported only if
+/// it is much longer than any wait in the request's own round. Otherwise both rounds were probably slow for the same
+/// reason, which is more useful to report.
 wire::Waited SerialLeader::account_for(const port::Turn& turn, const Round& round, const Asked& asked) {
     const wire::Wait &before = asked.waits.longest(), &during = round.waits.longest();
     const std::int64_t margin = before.cause == wire::WaitCause::queue ? 4 : 1;
@@ -220,7 +224,8 @@ void SerialLeader::answer(const port::Turn& turn, Round& round) {
 
 void SerialLeader::give_up(const port::Turn& turn, Round& round, const Error& error) {
     const bool has_written = round.step == Step::writing;
-    // After a failed write the leader gives up its ballot, or it would assume that a majority holds its own entry.
+    // After a failed write, this node's entry may be on fewer than a majority of the replicas. Giving up the ballot
+    // makes the next round read the replicas instead of trusting that entry.
     if (has_written) parts_.promises.stop_leading(round.table, round.token, round.ballot);
     const Outcome outcome = error.code == Code::conflict    ? Outcome::again
                             : error.code == Code::not_found ? Outcome::failed

@@ -67,8 +67,9 @@ private:
         Bytes key;
         std::vector<Asked> waiting, served;
         kit::SerialBallot ballot;
-        Epoch owned_since;       ///< The epoch since which the key has had its replicas, as of this ballot.
-        WallTime purged_before;  ///< The time up to which tombstones may be purged, as of this ballot.
+        /// The epoch since which the key has had its current replicas, as known when this round began.
+        Epoch owned_since;
+        WallTime purged_before;  ///< The time up to which tombstones may be purged, as known when this round began.
         Step step = Step::looking_up;
         std::uint32_t number = 0;  ///< Identifies the step, so that responses to earlier steps are ignored.
         Instant step_began, until;
@@ -122,7 +123,7 @@ private:
     }
     static base::SlotId name_of(const Round& round) { return {round.id.index, round.number}; }
     static wire::Ref ref_of(const Round& round) { return {std::uint64_t{round.number} << 32 | round.id.index}; }
-    /// Returns a hash of the key, this node's entry and the ballot, for `found_stored_`.
+    /// Returns a hash of the key, this node's entry and the ballot, which identifies the entry in `found_stored_`.
     static std::uint64_t mark_of(const Round& round);
 
     SerialParts parts_;

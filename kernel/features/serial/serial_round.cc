@@ -85,7 +85,8 @@ void SerialLeader::ask(const port::Turn& turn, Round& round, Voter& voter, const
         note_failure(round, voter, fail(Code::unavailable, "a replica of the key cannot be reached"));
 }
 
-/// Records a replica's failure. A conflict is worth a retry, so it takes precedence over the errors of other replicas.
+/// Records a replica's failure. The round reports a conflict in preference to other errors, because a retry may succeed
+/// after a conflict.
 void SerialLeader::note_failure(Round& round, Voter& voter, const Error& error) {
     voter.state = Voter::State::no;
     if (round.trouble.detail.empty() || round.trouble.code != Code::conflict) round.trouble = error;
@@ -93,7 +94,8 @@ void SerialLeader::note_failure(Round& round, Voter& voter, const Error& error) 
 
 void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_complete) {
     begin_step(turn, round, Step::reading);
-    // If all replicas have synced the entry, a get need not rewrite it. Rounds with writes rewrite it in any case.
+    // A round with only gets asks the replicas to sync their entry, because it then need not write the entry back. A
+    // round with writes stores a new entry in any case.
     const bool only_reads = std::ranges::all_of(
         round.served, [](const Asked& asked) { return asked.request.kind == SerialRequest::Kind::get; });
     const bool wants_sync = only_reads && !round.latest.empty();
@@ -116,12 +118,13 @@ void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_com
 
 void SerialLeader::confirm(const port::Turn& turn, Round& round) {
     begin_step(turn, round, Step::confirming);
-    // This node's own vote needs no message, because it renewed its promise after these requests had arrived.
+    // This node's vote counts at once, because it has already checked its own promise since these requests arrived.
     own_vote(round).state = Voter::State::yes;
     count_votes(turn, round);
 }
 
-/// Asks only as many replicas as a majority needs, near and healthy ones first, unless `all` is set after a delay.
+/// Asks the replicas to confirm the ballot. It asks only as many as a majority needs, near and healthy ones first. If
+/// they are slow, it is called again with `all` to ask the others.
 void SerialLeader::ask_for_promises(const port::Turn& turn, Round& round, bool all) {
     const wire::Message read = read_of(turn, round, SerialRead::Wants::promise);
     for (int demands = 2; demands >= 0; --demands) {
@@ -203,18 +206,21 @@ void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
     give_up(turn, round, error);
 }
 
-/// Finishes the read step. The latest entry is normally written back first: a majority may hold it only through
-/// anti-entropy, and the next leader could then find a newer entry on another replica. The write is skipped if all
-/// replicas hold the entry and no former replica can have a newer one. It is also skipped for an absent key, because no
-/// client can have read a write that turns up later.
+/// Finishes the read step. The latest entry is normally written back under this ballot before it is used. Even if a
+/// majority holds the entry, they may have received it from anti-entropy without voting for it, and the next leader
+/// could then find a newer entry on another replica.
+///
+/// The write is skipped if all replicas hold the entry and no former replica can have a newer one. It is also skipped
+/// if no entry was found: a write that turns up later cannot have been read by any client yet.
 void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
-    // Waits briefly for more than a majority, because a replica on an outdated disk may lack data without knowing it.
+    // Wait briefly for the remaining replicas even after a majority has responded, because a replica that was started
+    // from an outdated disk may lack data without knowing it.
     const bool waits = std::ranges::any_of(round.votes.voters, [&](const Voter& voter) {
         return voter.state == Voter::State::asked && turn.now.steady < round.step_began + SilentNodes::after &&
                !parts_.silent.is(voter.node, turn.now.steady);
     });
     if (waits) return;
-    // A replica that is about to become ready may be the only one with the latest entry, so the round is retried.
+    // A replica that has answered "not yet" may be the only one with the latest entry, so the round is retried.
     if (std::ranges::any_of(round.votes.voters, [](const Voter& voter) { return voter.is_read && voter.defers; }))
         return give_up(turn, round, fail(Code::conflict, "a replica of the key is not ready yet"));
     const kit::SerialBallot made = open_or_none(round.latest)->ballot;
@@ -255,7 +261,8 @@ void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) 
     write(turn, round, changes.finish(round.ballot));
 }
 
-/// Writes the entry to the replicas, the leader's own copy first: the next round and rebuilding replicas rely on it.
+/// Writes the entry to the replicas. The leader's own copy is written first, because the next round and replicas that
+/// are being rebuilt rely on that copy being the latest.
 void SerialLeader::write(const port::Turn& turn, Round& round, const Bytes& entry) {
     if (closed_) return give_up(turn, round, fail(Code::closed, "the leader of the key is stopping"));
     if (const auto refusal = parts_.promises.promise(turn, round.table, round.token, round.ballot))

@@ -162,7 +162,8 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const SerialRespons
     op->trouble = response.fault.none() ? fail(Code::corrupt, "the leader rejected the request without a reason")
                                         : response.fault.error();
     if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, Error(op->trouble));
-    // The retry waits for a timer, because this node's own leader may be in the middle of a round.
+    // Even an immediate retry goes through a timer. The response may come from this node's own SerialLeader, which must
+    // not be called again from within its round.
     if (response.outcome == Outcome::again)
         pause(turn, *op);
     else
@@ -174,7 +175,7 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const SerialResp
     op.quorum.report(port::Achieved{response.answered, response.answered, response.synced, 0, response.replicas / 2 + 1,
                                     response.replicas, parts_.catalogue.ring()->epoch, false});
     const bool is_done = response.outcome == SerialResponse::Outcome::done;
-    // A restored value that finds the key occupied is skipped without an error, as in other tables.
+    // A restore does not overwrite a key that already has a value. As in other tables, that is not an error.
     const bool fills_gap = op.written_at.us != 0 && !op.overwrite && !op.has_context();
     const bool has_result = response.result.outcome != wire::IncrementResult::Outcome::none;
     const bool must_apply = op.call == port::Call::put || op.call == port::Call::remove ||

@@ -20,7 +20,7 @@ public:
         since_[node] = now;
     }
     void answered(NodeId node) { since_.erase(node); }
-    /// Whether the node counts as silent: for a second after note(), and then until any message from it arrives.
+    /// Whether the node counts as silent. It does for one second after note(), and after that until it sends a message.
     bool is(NodeId node, Instant now) const {
         const auto at = since_.find(node);
         return at != since_.end() && (now < at->second + seconds(1) || members_.heard(node) <= at->second);

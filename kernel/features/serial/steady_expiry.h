@@ -13,8 +13,8 @@
 
 namespace ashlar::serial {
 
-/// Returns the TTL with which a value was written, or nothing if that is unknown. The leader signals a known TTL by
-/// making the expiry time and the write time differ by a whole number of milliseconds.
+/// Returns the TTL with which a value was written, or nothing if that is unknown. The entry has no field for the TTL.
+/// By convention, the expiry time minus the write time is the TTL if it is a whole number of milliseconds.
 inline std::optional<Duration> written_ttl(const kit::SerialEntry& entry) {
     if (!entry.has_value || entry.expires <= entry.time) return std::nullopt;
     const Duration ttl{entry.expires.us - entry.time.us};

@@ -75,8 +75,9 @@ bool Connection::send_to_thread() {
     sent_ += taken;
     listener_.sent(taken);
     if (taken != 0) moments_.active = listener_.shared().reactor.now().steady;
-    // Returning false makes the connection wait until the thread has sent everything. That is needed before closing,
-    // and when the thread holds many bytes, so that the memory budget is updated once they are freed.
+    // If this returns false, the connection waits until the I/O thread has sent everything. It must do so before it
+    // closes. It also does so when the thread holds many bytes, in order to update the memory budget once they are
+    // freed.
     const bool ends = (is_.ended || is_.refused) && slots_.empty();
     return sent_ == out_.size() && threaded_->unsent() <= (ends ? 0 : io_send_window / 4);
 }

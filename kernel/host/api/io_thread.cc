@@ -217,8 +217,8 @@ void IoThread::read(ThreadSocket& socket) {
     news_.add(socket, IoBatch::Kind::ended);
 }
 
-/// Passes received bytes to the event loop. An incomplete TLS record is reported with an empty payload, so that the
-/// loop still returns the receive credit that the bytes used.
+/// Passes received bytes to the event loop. An incomplete TLS record is reported too, with an empty payload, because
+/// the loop must still tell the thread that it may read that many more bytes.
 void IoThread::deliver(ThreadSocket& socket, View received) {
     socket.credit -= received.size();
     if (!socket.tls) return news_.add(socket, IoBatch::Kind::received, received, received.size());

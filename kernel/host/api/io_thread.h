@@ -31,7 +31,7 @@ inline constexpr std::size_t io_batch_bytes = 1024 * 1024;
 
 /// The thread's state for one socket. Between the `open` and `gone` messages, the loop accesses only `written`.
 struct ThreadSocket {
-    IoSocket* owner = nullptr;  ///< The thread never dereferences this pointer.
+    IoSocket* owner = nullptr;  ///< The loop's handle for this socket, which the thread never dereferences.
     FileDescriptor descriptor;
     std::shared_ptr<TlsSession> tls;        ///< Null for a plaintext connection.
     std::atomic<std::uint64_t> written{0};  ///< The total bytes of replies written to the socket.
@@ -58,7 +58,7 @@ struct IoBatch {
         shut_down,      ///< Shut down the sending side.
         close,          ///< Close the socket and reply with `gone`. If `count` is 1, send close_notify first.
         // Messages to the loop.
-        received,  ///< Bytes have arrived, and used up `count` bytes of credit.
+        received,  ///< Bytes have arrived. Reading them has used `count` bytes of the receive window.
         ended,     ///< The client has closed its sending side.
         failed,
         tls_failed,  ///< The payload is the reason.

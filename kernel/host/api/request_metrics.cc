@@ -10,7 +10,7 @@ void RequestMetrics::end_turn(Instant now) {
     std::size_t bucket = 0;
     for (const Finished& one : finished_) {
         ++counts_[index(one.call)][index(one.level)][one.result];
-        // Reuse the bucket for requests with the same start time, as those of one turn usually have.
+        // Requests that were read in the same turn usually have the same start time, so reuse the histogram bucket.
         if (one.began != began) {
             began = one.began;
             took = std::max<std::int64_t>((now - began).us, 0);

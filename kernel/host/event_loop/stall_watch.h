@@ -16,7 +16,7 @@ class StallWatch {
 public:
     /// The shortest stall that is detected, and also the length of a nap.
     static constexpr Duration least = milliseconds(5);
-    /// For this long after a request, the event loop sleeps only in naps of length `least`.
+    /// For this long after a request, the event loop wakes up every `least`, so that it notices a pause of the process.
     static constexpr Duration alert_for = seconds(10);
 
     /// Records that the current turn serves a request from a client or from another node.
@@ -26,7 +26,7 @@ public:
         turn_ended_ = now;
         return sleep_again(now, alarm);
     }
-    /// Like sleep(), but for continuing to sleep after a nap that ended on time.
+    /// Like sleep(), for a loop that woke up on time only to check for a pause, and now goes back to sleep.
     Instant sleep_again(Instant now, Instant alarm) {
         slept_at_ = now;
         wake_at_ = alarm;

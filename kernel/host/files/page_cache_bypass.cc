@@ -8,9 +8,11 @@ namespace ashlar::host {
 namespace {
 
 constexpr std::uint64_t samples_per_decision = 256;
-/// One request may ask for its block several times. A repetition within this many samples is therefore not counted.
+/// One request may read the same block several times. A block that is read again within this many samples therefore
+/// does not count as a cache hit.
 constexpr std::uint32_t repeat_samples = 8;
-/// After this many quick rereads without a miss, the working set must be small, so further rereads count as hits.
+/// If this many such quick repetitions occur without a miss in between, the clients really are reading few blocks, so
+/// further repetitions do count as hits.
 constexpr std::uint64_t repeats_max = 16;
 constexpr std::uint32_t sample_mask = 0xfff;
 /// The page cache is bypassed once its predicted hit rate falls below 20%, until that rate reaches 30% again.
@@ -26,7 +28,8 @@ void PageCacheBypass::configure(DirectReads mode, std::uint64_t memory_bytes) {
 bool PageCacheBypass::is_active() const {
     const DirectReads mode = mode_.load(std::memory_order_relaxed);
     if (mode != DirectReads::automatic) return mode == DirectReads::always;
-    // The files must also exceed twice the memory. Smaller ones often stay cached from when they were written.
+    // The data files must also be more than twice the size of memory. Less data often stays cached from when it was
+    // written.
     return are_hits_rare_.load(std::memory_order_relaxed) &&
            file_bytes_.load(std::memory_order_relaxed) / 2 > memory_bytes_;
 }

@@ -73,7 +73,7 @@ struct LogWriter::SharedState {
         lost_in_all.add(static_cast<std::int64_t>(lines));
     }
     bool is_idle() const { return taken.load() == written.load() && lost.load() == 0; }
-    /// Whether nothing is left to write: the queue is empty, and lost lines were reported unless the outlet is failing.
+    /// Whether nothing is left to write: the queue is empty, and any lost lines have been reported or cannot be.
     bool is_done() const { return taken.load() == written.load() && (lost.load() == 0 || refuses.load()); }
     void ring_bell() {
         bell.fetch_add(1);

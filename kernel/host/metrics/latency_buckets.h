@@ -19,7 +19,6 @@ constexpr std::size_t latency_bucket(std::int64_t took_us) {
     return bucket;
 }
 
-/// A latency histogram.
 struct Latency {
     std::array<std::uint64_t, latency_buckets> buckets{};
     std::uint64_t sum_us = 0;

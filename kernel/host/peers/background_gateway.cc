@@ -35,10 +35,11 @@ constexpr int keepalive_probes = 3;
 constexpr int silence_ms = (keepalive_s + keepalive_probes) * 1000;
 /// The pause after accept() fails, for example because no file descriptor is left.
 constexpr Duration no_room_rest = seconds(1);
-/// After a failed dial, ZeroMQ's Unix socket is held open this long, because ZeroMQ reconnects as soon as it closes.
+/// After a failed dial, ZeroMQ's Unix socket is held open this long. That delays the next attempt, because ZeroMQ
+/// reconnects as soon as the socket closes.
 constexpr Duration failed_rest = seconds(1);
-/// The send buffer size of a Unix socket towards ZeroMQ. It is small because ZeroMQ still reads what is buffered after
-/// a flooding peer has been disconnected, and each byte that it reads can cost 32 bytes of memory.
+/// The send buffer size of a Unix socket towards ZeroMQ. After a flooding peer has been disconnected, ZeroMQ still
+/// reads what is buffered, and each byte can cost it 32 bytes of memory. A small buffer bounds that cost.
 constexpr int inward_buffer_bytes = 8 * 1024;
 /// How long ZeroMQ's side of an ended connection stays open, so that ZeroMQ's thread can read the remaining bytes.
 constexpr Duration linger = seconds(1);
@@ -83,9 +84,9 @@ bool is_this_process(int descriptor) {
     return ::getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &other, &size) == 0 && other.pid == ::getpid();
 }
 
-/// Whether enough file descriptors are free. libzmq 4.3 aborts the process if it has no descriptor to accept a
-/// connection on a Unix socket. Descriptors are allocated lowest first, so the highest numbers show how near the limit
-/// is, and poll() tests them without allocating any.
+/// Whether enough file descriptors are free. This matters because libzmq 4.3 aborts the process if it has no descriptor
+/// to accept a connection on a Unix socket. Descriptors are allocated lowest first, so it is enough to check that the
+/// highest numbers are unused, which poll() can do without allocating any.
 bool has_spare_descriptors() {
     constexpr int spare = 16;
     rlimit limit{};

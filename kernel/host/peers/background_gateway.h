@@ -38,8 +38,9 @@ public:
     /// Starts to accept connections on the background port. Call it once ZeroMQ listens. Returns the bound address, or
     /// fails with io.
     Result<std::string> listen(const ListenAddress& address);
-    /// way_to() returns the local endpoint to which ZeroMQ must connect to reach the node at an IP address and port.
-    /// The endpoint exists for as long as the caller keeps the result. Fails with io.
+    /// A route to another node: a local Unix socket to which ZeroMQ connects in order to reach that node. way_to()
+    /// returns the route for an IP address and port, or fails with io. The route exists for as long as the caller keeps
+    /// it.
     class Way;
     Result<std::shared_ptr<const Way>> way_to(const std::string& address);
 

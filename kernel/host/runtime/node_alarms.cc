@@ -9,7 +9,7 @@
 namespace ashlar::host {
 namespace {
 
-/// Checks run once a second, so a hung disk is detected within 2 + 5 seconds.
+/// Checks run once a second. A probe starts every 2 checks and counts as hung after 5, so detection takes up to 7 s.
 constexpr int checks_between_probes = 2, checks_until_hung = 5;
 constexpr int checks_after_refusal = 10;
 

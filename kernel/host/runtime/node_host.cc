@@ -139,7 +139,8 @@ Result<void> NodeHost::make_node(const Start& start) {
     node::Parts parts;
     if (keeps == node::EngineKeeps::all) {
         parts.watermarks = &watermarks_;
-        // If another process already runs as this node, record no new run, so the last shutdown stays marked clean.
+        // If another process already runs as this node, this one will not serve. It therefore leaves the watermarks
+        // unchanged, so that the last shutdown stays recorded as clean.
         if (past->duplicate_at.empty()) watermarks_.begin(ledger_.state(), plugins_.engine(), wall_now(), *past);
     }
     parts.past = std::move(*past);

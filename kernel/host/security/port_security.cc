@@ -89,7 +89,8 @@ bool PortSecurity::use_revocations(kit::Revocations revocations) {
 }
 
 kit::CertificateId PortSecurity::id_of(const Certificate& certificate, const std::vector<Certificate>& chain) const {
-    constexpr std::size_t counted_serial_digits = 8;  // Serials this short may be sequential, and so not unique.
+    // A serial number of at most this many digits may come from a counter, so another CA may have issued it too.
+    constexpr std::size_t counted_serial_digits = 8;
     kit::CertificateId out{certificate.user, certificate.serial, certificate.issuer_key, certificate.first_name};
     for (const Certificate& ca : chain) {
         const bool is_own = std::ranges::count(keys_->chain(), ca.digest, &Certificate::digest) != 0;

@@ -11,8 +11,8 @@ namespace {
 
 constexpr int security_level = 2;
 
-/// Returns the certificate of the verified chain that expires first. A CA that expires less than an hour later is
-/// returned instead, because renewing the certificate below it would not help: that cannot outlast the CA.
+/// Returns the certificate of the verified chain that expires first. If a CA above it expires less than an hour later,
+/// that CA is returned instead. Renewing only the certificate would not help then, because it cannot outlast its CA.
 Certificate first_to_end_of(X509_STORE_CTX& checked) {
     constexpr Duration at_once = seconds(3600);
     Certificate out;
@@ -69,7 +69,8 @@ SSL_CTX* new_context() {
     // Resumed sessions would skip the checks of certificates.
     SSL_CTX_set_session_cache_mode(out, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(out, 0);
-    // Releasing idle buffers costs half a microsecond per request and saves 34 KB per connection.
+    // Free OpenSSL's buffers while a connection is idle. That costs 0.5 microseconds per request, and saves 34 KB for
+    // each connection.
     SSL_CTX_set_mode(out, SSL_MODE_RELEASE_BUFFERS);
     ERR_clear_error();
     return out;

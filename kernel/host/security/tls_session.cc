@@ -198,8 +198,8 @@ TlsSession::Plain TlsSession::next(std::span<char> into) {
         std::size_t got = 0;
         const int result = SSL_read_ex(session_.get(), into.data() + out.bytes, into.size() - out.bytes, &got);
         out.bytes += got;
-        // Stop when no input is left, because a futile call to read another record costs half as much as a
-        // successful one.
+        // Stop when no input is left. Calling OpenSSL again only to learn that would cost half as much as reading a
+        // record.
         if (result == 1 && pipe_->in.empty() && SSL_has_pending(session_.get()) == 0) break;
         if (result == 1) continue;
         const int why = SSL_get_error(session_.get(), result);

@@ -22,7 +22,7 @@ std::size_t number(const Config& config, const char* setting) {
     return static_cast<std::size_t>(config.section("limits").integer(setting));
 }
 
-/// Returns the number of ports that each accept up to limits.connections connections.
+/// Returns how many client ports there are. Each of them accepts up to limits.connections connections.
 std::size_t client_ports(const Config& config) {
     return config.section("listen").text("api").empty() ? 1 : 2;
 }

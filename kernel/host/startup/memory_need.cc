@@ -68,7 +68,8 @@ MemoryLimit memory_share(const Config& config) {
 
 void fit_memory(Config& config, const MemoryLimit& limit) {
     if (limit.bytes >= 1024 * mebibyte) return;
-    // Compute the memory that is left after code and stacks. What is not assigned below remains for the peer queues.
+    // `room` is the memory that is left after code and stacks. The settings below get shares of it, and the rest is for
+    // the queues to other nodes.
     constexpr std::uint64_t least = 32 * mebibyte;
     const std::uint64_t usable = limit.bytes / 10 * 9;
     const std::uint64_t room = std::max(least, usable - std::min(usable, 128 * mebibyte));

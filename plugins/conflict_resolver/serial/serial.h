@@ -14,8 +14,9 @@ namespace ashlar::serial {
 class Serial final : public ConflictResolver {
 public:
     bool needs_held(const Change&) const noexcept override { return true; }
-    /// Fails, because only the key's leader may change an entry, and the leader does not call this method. Only
-    /// removing an absent key succeeds, because a node does that to find out the resolver's entry format.
+    /// Fails, because only the key's leader may change an entry, and the leader does not call this method. The
+    /// exception is the removal of an absent key, which a node performs in order to find out the resolver's entry
+    /// format.
     Result<Bytes> update(View held, const Change& change) const noexcept override;
     Result<Bytes> join(View a, View b) const noexcept override;
     Result<void> read(View entry, WallTime now, Reading& reading) const noexcept override;

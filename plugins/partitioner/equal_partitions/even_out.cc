@@ -81,7 +81,8 @@ private:
         return true;
     }
 
-    /// Looks for a nearby partition to swap with `claim`. In a small cluster, other moves would crowd replicas.
+    /// Looks for a nearby partition to swap with `claim`. In a small cluster, simply giving a partition away would
+    /// often leave one node with two nearby partitions, which distorts the placement of replicas.
     void find_exchange(std::size_t claim, Step& best) {
         const std::size_t most = std::min<std::size_t>(exchange_reach, (owners_.size() - 1) / 2);
         for (std::size_t d = 1; d <= most; ++d) {
@@ -110,12 +111,13 @@ private:
         return is_good(before, after, weights_[claim]);
     }
 
-    /// Measures how badly a partition's owner clashes with the owners of the neighbouring partitions.
+    /// Measures how much a partition's owner has in common with the owners of nearby partitions, which hold its other
+    /// replicas. Lower values spread the replicas better.
     struct Fit {
         std::uint64_t misfit = 0;
         std::uint64_t crowded = 0;  ///< The number of neighbours owned by other nodes of the same rack.
-        /// An upper bound on the load that shifts to other nodes because this owner also has a nearby partition, which
-        /// preference lists skip.
+        /// If this node also owns a nearby partition, preference lists skip the second one, and its load shifts to
+        /// other nodes. This is an upper bound on that load.
         std::uint64_t shared = 0;
         Fit operator+(const Fit& other) const {
             return {misfit + other.misfit, crowded + other.crowded, shared + other.shared};
@@ -161,7 +163,7 @@ private:
 
     Owners& owners_;
     Neighbours near_;
-    bool may_repeat_ = false;                     ///< Lets a node own nearby partitions, once nothing else helps.
+    bool may_repeat_ = false;  ///< Allows a node to own partitions that are close together, as a last resort.
     std::vector<std::uint64_t> weights_;          ///< The load of each partition.
     std::vector<std::vector<std::size_t>> held_;  ///< The partitions that each member owns.
     std::vector<std::uint64_t> load_;             ///< The load of each member.

@@ -12,7 +12,7 @@
 
 namespace ashlar::equal_partitions {
 
-/// Neighbouring partitions that get one new owner. They do not wrap around the end of the ring.
+/// A range of neighbouring partitions that is given to one new owner. It does not wrap around the end of the ring.
 struct Handover {
     std::size_t first = 0, end = 0;
     std::uint32_t taker = nobody;

@@ -15,8 +15,8 @@
 
 namespace ashlar::equal_partitions {
 
-/// `before` has the previous owners of the partitions, or is empty. Exchanges that move no additional partition are
-/// preferred.
+/// Exchanges partitions in `owners` to spread the replicas over racks. `before` has the previous owners, or is empty.
+/// Exchanges among partitions that are moving anyway are preferred.
 void spread_walks(Owners& owners, const Owners& before, std::span<const Member> members, std::uint32_t replicas);
 
 }  // namespace ashlar::equal_partitions

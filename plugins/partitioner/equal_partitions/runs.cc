@@ -14,9 +14,11 @@ namespace {
 
 /// Fair shares are counted in sixteenths of a replica.
 constexpr std::int64_t fraction = 16;
-/// A growing node samples 256 partitions, and tries to take the runs around the 32 whose owners are most overloaded.
+/// For a node that needs more data, 256 partitions are sampled. The node tries to take the runs (neighbouring
+/// partitions with one owner) around the 32 samples whose owners are most overloaded.
 constexpr std::size_t partitions_drawn = 256, runs_considered = 32;
-/// A run that must move is offered to the 8 least loaded nodes overall, and the 8 least loaded in its owner's rack.
+/// Neighbouring partitions that must leave their owner are offered to the 8 least loaded nodes overall, and to the 8
+/// least loaded in the owner's rack.
 constexpr std::size_t takers_considered = 8;
 
 /// Returns the members of the next ring, followed by the departing members with a capacity of 0.
@@ -113,7 +115,8 @@ private:
         return out;
     }
 
-    /// Hands a run to the node that fits best. If its owner stays in the ring, the move must improve the balance.
+    /// Gives a run of neighbouring partitions to the most suitable node. Unless their owner is leaving the ring, this
+    /// happens only if it improves the balance.
     void give_away(Handover run) {
         const std::uint32_t giver = owners()[run.first];
         const bool must_go = members_[giver].capacity == 0;
@@ -140,8 +143,8 @@ private:
         holdings_.apply(run);
     }
 
-    /// Returns candidate partitions for `taker`: random ones, mostly from overloaded owners, and some that directly
-    /// follow the ranges that it has just taken. The latter let it grow by as little as one replica.
+    /// Returns partitions that the member `taker` might take over. Most are random partitions of overloaded owners.
+    /// Others directly follow a range that `taker` has just taken, which lets it grow by as little as one replica.
     std::vector<std::size_t> draw_partitions(std::uint32_t taker) {
         std::vector<std::pair<std::int64_t, std::size_t>> drawn;
         for (std::size_t i = 0; i < partitions_drawn; ++i) {
@@ -197,7 +200,8 @@ private:
         const auto burdens_another = [taker](const auto& change) { return change.first != taker && change.second > 0; };
         if (gain <= 0 || std::ranges::any_of(effect.changes, burdens_another)) return std::nullopt;
         if (now != 0 && (then - 1000 >= 1000 - now || then > 1150 || imbalance(effect) >= 0)) return std::nullopt;
-        // With several data centres, the predicted effect is reliable only for a whole run that stays in its rack.
+        // With several data centres, the predicted effect is reliable only if the handover takes a whole run of one
+        // owner's partitions and keeps it in the same rack.
         const std::uint32_t rack = holdings_.rack(taker);
         const bool is_uncertain = holdings_.has_several_datacentres() &&
                                   (splits || (old_racks_[rack] && rack != holdings_.rack(owners()[handover.first])));

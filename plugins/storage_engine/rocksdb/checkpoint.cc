@@ -37,7 +37,8 @@ Result<void> copy_live_files(Database& database, const std::string& directory) {
     if (auto status = database.db().GetLiveFiles(paths, &manifest_bytes, false); !status.ok()) return error_of(status);
     const auto logs = database.files().log().write(SyncDepth::written);
     if (!logs) return logs.error();
-    // Verify the logs and the manifest now. Their copies have no seals (seals.h), so damage would go unnoticed later.
+    // Verify the logs and the manifest now. Their copies will lack the files that record their hashes (seals.h), so
+    // damage could not be detected later.
     std::uint64_t verified_bytes = 0;
     const auto damage = verify_sealed_files(disk, verified_bytes);
     if (!damage) return damage.error();
@@ -64,7 +65,8 @@ Result<void> write_checkpoint(Database& database, const std::string& directory) 
     (void)enable_file_deletions(database.db());
     if (!copied) return copied;
     if (auto synced = database.disk().sync_directory(directory); !synced) return synced;
-    // Sync via metadata(), so that a failure stops the engine, whose own files are listed in the same directory.
+    // Sync the top directory through metadata(), which stops the engine if the sync fails. That is necessary because
+    // the directory also lists the engine's own files.
     return database.files().metadata().sync_directory("");
 }
 

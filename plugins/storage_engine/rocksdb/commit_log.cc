@@ -56,8 +56,8 @@ std::uint64_t CommitLog::bytes() const {
 Result<std::vector<CommitLog::Extent>> CommitLog::write(SyncDepth depth) {
     const std::lock_guard file_lock(file_mutex_);
     if (!failure_) return failure_.error();
-    // Write the postponed manifest changes first. They may record a flush whose log file was dropped before it reached
-    // the disk, and later writes must not become durable before that flush.
+    // Write the postponed manifest changes first. They may record the flush of writes whose log file never reached the
+    // disk. Those writes are durable only once the manifest is, and later writes must not become durable before them.
     if (auto caught_up = metadata_.catch_up(); !caught_up) return caught_up.error();
     std::vector<std::shared_ptr<Segment>> segments;
     {
@@ -81,7 +81,7 @@ Result<std::vector<CommitLog::Extent>> CommitLog::write(SyncDepth depth) {
         if (auto synced = segment->file->sync(); !synced)
             return (failure_ = fail(Code::io, synced.error().detail)).error();
         segment->is_synced = true;
-        (void)segment->file->seal();  // On failure the previous seal (seals.h) remains valid.
+        (void)segment->file->seal();  // If this fails, the previous record of the synced size stays valid.
     }
     return extents;
 }

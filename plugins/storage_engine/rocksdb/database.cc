@@ -126,7 +126,8 @@ void Database::configure(Host& host, const Tuning& tuning) {
     options_.max_manifest_file_size = tuning.memtable_bytes / 8;
     options_.ttl = 0;
 
-    // Replay may stop at a damaged record, because the seals (seals.h) have verified all synced bytes of the log.
+    // Replay may stop at a damaged record without an error. All synced bytes of the log have been verified already
+    // (seals.h), so the record can only be in the unsynced tail.
     options_.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
     options_.avoid_flush_during_shutdown = true;
     // Closing a cursor on the event loop must not delete files.

@@ -21,7 +21,8 @@ namespace ashlar::rocks {
 
 class DeferredDisk final : public Disk {
 public:
-    /// Until the first catch_up(), all changes stay in memory, so new files are readable even if `disk` drops them.
+    /// Until the first catch_up(), all changes stay in memory. New files can therefore be read back even if `disk`
+    /// discards writes, as it does when a backup is opened.
     explicit DeferredDisk(Disk& disk) : disk_(disk) {}
 
     /// Applies the postponed changes. It fails with no_space if it may be retried, and otherwise with io.

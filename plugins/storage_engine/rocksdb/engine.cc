@@ -114,7 +114,8 @@ public:
             writer_.memtables().frozen_bytes() * 100 / (max_frozen_memtables * tuning_.memtable_bytes);
         const std::uint64_t compactions = database_->summary()->levels[0].files * 100 / max_level0_files;
         out.maintenance_backlog_percent = std::min<std::uint64_t>(std::max(flushes, compactions), 100);
-        // Slow writes down by the backlog of level 0 only, because one memtable that is being flushed is normal.
+        // Only the level-0 backlog slows writes down. Waiting memtables do not, because it is normal for one to be
+        // flushing.
         out.write_slowdown_percent =
             static_cast<std::uint32_t>(std::clamp<std::uint64_t>(compactions, 50, 100) - 50) * 2;
         out.damaged_files = database_->damaged_files();
@@ -171,7 +172,8 @@ private:
     Writer writer_;
     Maintenance maintenance_;
     Sequence synced_ = 0;
-    /// Writer::changes() at the last log write and the last sync. Empty if the startup sync failed, to force a retry.
+    /// The value of Writer::changes() at the last log write and at the last sync. Both are empty if the sync at startup
+    /// failed, which forces another attempt.
     std::optional<std::uint64_t> written_changes_ = 0, synced_changes_ = 0;
     std::uint64_t syncs_ = 0;
     bool is_overloaded_ = false;

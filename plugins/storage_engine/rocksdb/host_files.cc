@@ -129,7 +129,7 @@ private:
     std::function<void()> on_write_;
 };
 
-/// Writes the manifest, and seals it (seals.h) at every sync, so that a restart can ignore any bytes after the seal.
+/// Writes the manifest. Every sync also records the synced size (seals.h), so that a restart can ignore later bytes.
 class ManifestOutput final : public UnbufferedOutput {
 public:
     ManifestOutput(Disk& disk, std::string name, std::unique_ptr<AppendFile> file)

@@ -25,7 +25,8 @@ public:
 
     DeferredDisk& metadata() { return metadata_; }
     CommitLog& log() { return log_; }
-    /// Sends new SSTables straight to the disk from now on. Only during recovery may they wait in memory for space.
+    /// Ends recovery, during which new SSTables may wait in memory for disk space. From now on they go straight to the
+    /// disk.
     void end_recovery() { is_recovering_ = false; }
     /// Counts the blocks that lookups and scans have read from the disk.
     std::uint64_t block_reads() const { return block_reads_; }

@@ -146,7 +146,8 @@ std::unique_ptr<Work> Maintenance::sweep(std::uint64_t budget_bytes, WallTime no
     const auto finish = [this, seen = writer_.applied(), deleted_ranges = writer_.deleted_ranges(),
                          read_before = sweep_->read_bytes](const Result<void>& outcome) {
         swept_bytes_.add(static_cast<std::int64_t>(sweep_->read_bytes - read_before));
-        // Discard the slice if a range was deleted meanwhile, because storing its entries could bring them back.
+        // Discard the sweep's changes if a range was deleted meanwhile, because storing them could bring deleted keys
+        // back.
         if (outcome && deleted_ranges == writer_.deleted_ranges())
             purged_entries_.add(static_cast<std::int64_t>(writer_.store(*sweep_, seen)));
         if (!outcome || sweep_->is_complete) end_sweep();
@@ -157,7 +158,8 @@ std::unique_ptr<Work> Maintenance::sweep(std::uint64_t budget_bytes, WallTime no
 
 void Maintenance::end_sweep() {
     schedule_.record(*sweep_);
-    // If the sweep saved over 10%, flush now. Only compaction frees the space, and an idle node would never compact.
+    // If the sweep shrank the data by over 10%, flush now. Only a compaction frees that space on disk, and an idle node
+    // would never get to one without the flush.
     if (sweep_->saved_bytes * 10 > sweep_->read_bytes) writer_.memtables().freeze();
     sweep_.reset();
 }

@@ -18,7 +18,8 @@ class Maintenance {
 public:
     Maintenance(Host& host, const Tuning& tuning, std::shared_ptr<Database> database, Writer& writer);
 
-    /// Returns the next Work, or null. Only tombstone sweeps keep to the budget; flushes and compactions cannot.
+    /// Returns the next Work, or null. `budget_bytes` limits only tombstone sweeps, because RocksDB cannot pause a
+    /// flush or a compaction.
     std::unique_ptr<Work> next(std::uint64_t budget_bytes, WallTime now);
     /// Makes the next Work measure the free space, however recently that was done.
     void check_disk_soon() { disk_checked_at_.reset(); }
@@ -29,7 +30,8 @@ private:
     using Job = std::function<Result<void>(Database&)>;
     using Then = std::function<void(const Result<void>&)>;
 
-    /// Returns a Work that runs `job` and checks the free space. While the disk is blocked, it skips the job.
+    /// Returns a Work that runs `job` and checks the free space. While earlier changes are still waiting for disk space
+    /// (WriteGate::is_blocked()), the Work retries them instead of running the job.
     std::unique_ptr<Work> start(WallTime now, Job job, Then then);
     std::unique_ptr<Work> reclaim_deleted_ranges(WallTime now);
     std::unique_ptr<Work> flush(WallTime now);

@@ -57,7 +57,8 @@ bool Memtables::note_write(const Write& write, Sequence sequence) {
     const auto fingerprint = static_cast<std::uint16_t>(hash >> 48);
     RecentWrite& recent = recent_[hash % recent_.size()];
     TableUsage& usage = active_.usage[write.key.table];
-    // Count only a key's latest write, because a flush merges its writes into one entry of about that size.
+    // If this key was already written to this memtable, subtract the earlier write from the table's size. A flush
+    // merges both into one entry of about the size of the later write.
     if (recent.sequence > active_.after && recent.fingerprint == fingerprint) {
         usage.size.keys -= std::min<std::uint64_t>(usage.size.keys, recent.has_value);
         usage.size.bytes -= std::min<std::uint64_t>(usage.size.bytes, recent.entry_bytes + write.key.key.size());

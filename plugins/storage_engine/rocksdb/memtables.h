@@ -21,7 +21,8 @@ public:
     void freeze();
     void forget_flushed();
 
-    /// Accounts for a write. Returns true now and then for a hot key, whose merge operands the caller should combine.
+    /// Accounts for a write. Returns true once in every few writes of the same key, in which case the caller should
+    /// combine the key's merge operands.
     bool note_write(const Write& write, Sequence sequence);
     void note_own_write(std::uint64_t bytes, std::uint64_t records);
     /// Whether the key may have been written after `sequence`. False positives are possible, but no false negatives.
@@ -38,7 +39,7 @@ private:
         std::uint64_t bytes = 0;
         Sequence after = 0;  ///< All writes in the memtable have higher sequence numbers than this.
     };
-    /// The latest write of any key with this hash.
+    /// One slot of a hash table that remembers the latest write of any key that hashes to the slot.
     struct RecentWrite {
         Sequence sequence = 0;
         std::uint32_t entry_bytes = 0;

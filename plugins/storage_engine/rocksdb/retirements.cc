@@ -31,7 +31,8 @@ void Retirements::add(const Retirement& retirement) {
         return;
     }
     deletions_.push_back({retirement.table, retirement.tokens, end_era()});
-    // Drop the purge permits of a deleted range. It may return to this node with old tombstones that are still needed.
+    // Drop the permits to purge tombstones in a deleted range. The range may later move back to this node, together
+    // with old tombstones that are still needed.
     std::erase_if(waiting_permits_, [&](const auto& waiting) {
         const Retirement& permit = waiting.second;
         return permit.table == retirement.table && permit.tokens.first <= retirement.tokens.last &&

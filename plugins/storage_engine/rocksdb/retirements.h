@@ -36,7 +36,8 @@ public:
         bool is_rewritten = false;
     };
 
-    /// Returns a handle on the current era, the period since the last add(). Snapshots hold it until they are released.
+    /// Returns a handle on the current *era*, which is the period since the last add(). Each snapshot holds such a
+    /// handle, which shows when all snapshots from before a deletion have been released.
     std::shared_ptr<const void> era() const { return era_; }
 
     /// Queues a range deletion or a purge permit, which must name a single table.

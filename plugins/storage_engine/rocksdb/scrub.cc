@@ -97,7 +97,7 @@ Result<std::vector<BadBlock>> verify_sealed_files(Disk& disk, std::uint64_t& byt
         bytes_read += seal.bytes;
         if (verified) continue;
         if (verified.error().code != Code::corrupt) return verified.error();
-        // If the seals are gone too, the running engine has deleted the file in the meantime, which is not damage.
+        // If the file's seals (seals.h) are gone too, the running engine has deleted it meanwhile, which is not damage.
         const auto remaining = list_seals(disk, seal.file);
         if (!remaining) return remaining.error();
         if (!remaining->empty()) damage.push_back({seal.file, 0, {}, verified.error().detail});

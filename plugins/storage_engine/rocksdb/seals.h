@@ -1,7 +1,8 @@
 // A seal records how many bytes of a log or manifest have been synced, and their hash, in the name of an empty file.
 //
-// RocksDB cannot tell a tail that a power failure has torn from synced bytes that were damaged or truncated later. It
-// would either refuse to start after the former, or silently serve older data after the latter.
+// A power failure can leave the unsynced end of a file incomplete, which is harmless. Synced bytes can also be damaged
+// or truncated later, which loses data. RocksDB cannot tell these cases apart, so without seals it would either refuse
+// to start after a power failure, or silently serve older data after damage.
 #pragma once
 
 #include <cstdint>

@@ -53,7 +53,8 @@ Result<Sequence> Writer::apply(std::span<const Write> writes, bool complete) {
         tables->insert(one.key.table);
         tables_ = std::move(tables);
     }
-    // Reading a hot key combines its merge operands. Otherwise its first read might have to merge a whole memtable.
+    // Read each frequently written key, which stores its merge operands as one entry. Otherwise the first read by a
+    // client might have to merge a whole memtable of operands.
     for (const EntryKey& key : hot_keys) read(key);
     return applied_;
 }

@@ -22,8 +22,8 @@ public:
     /// Merges the entries into the database, or stores them as they are if they are known to be `complete`.
     Result<Sequence> apply(std::span<const Write> writes, bool complete);
     Result<void> retire(const Retirement& retirement);
-    /// Stores the changes of a sweep's slice, which was read at sequence number `seen`. Returns how many keys it
-    /// purged.
+    /// Stores the changes that one step of a sweep (sweep.h) has computed from the data as of sequence number `seen`.
+    /// Returns how many keys it purged.
     std::uint64_t store(const Sweep& sweep, Sequence seen);
     /// Reads a key without blocking. If it has many merge operands, the merged entry is stored for the next reader.
     Found read(const EntryKey& key);

@@ -1,4 +1,4 @@
-// How a BucketTree reports the buckets that have changed, and restores saved ones.
+// The methods with which a Merkle tree (BucketTree) reports its changed leaves, and restores saved ones.
 #include "repair/hash_tree/bucket_tree.h"
 
 namespace ashlar::repair {
@@ -9,8 +9,8 @@ bool BucketTree::take_changed(const Place& place, std::size_t& most, std::vector
     if (most == 0) return false;
     if (node.quarters == 0) {
         --most;
-        // A bucket that may hold a large key group is not saved. It is therefore scanned after the next start, which
-        // finds the group's name again (large_tokens.h).
+        // A leaf that may hold an oversized key group is not saved. That forces a scan after the next start, which is
+        // the only way to learn the group's name again (large_tokens.h).
         if (node.fresh && node.content.keys <= full_ && node.content.keys < watched_)
             out.push_back({place.tokens, node.content});
     }

@@ -1,4 +1,4 @@
-// How a BucketTree computes the size of a range.
+// The methods with which a Merkle tree (BucketTree) computes the data size of a token range.
 #include <algorithm>
 
 #include "repair/hash_tree/bucket_tree.h"
@@ -6,10 +6,10 @@
 namespace ashlar::repair {
 namespace {
 
-/// Expiries are applied to the hashes only after this delay. Comparisons ask for hashes as of the time at which they
-/// began, and would have to rescan a bucket that already includes later expiries.
+/// Expiries are applied to the hashes only after this delay. A comparison asks for the hashes as of its start time, and
+/// a leaf that already reflects later expiries would have to be rescanned.
 constexpr Duration advance_delay = seconds(30);
-/// If a bucket has already applied expiries that lie this far in the future, the clock was wrong, so it is rescanned.
+/// A leaf whose hash reflects expiries this far in the future was computed under a wrong clock, and is rescanned.
 constexpr Duration expired_lead_most = seconds(60);
 
 }  // namespace

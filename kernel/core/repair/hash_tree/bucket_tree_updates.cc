@@ -1,19 +1,19 @@
-// How a BucketTree keeps the hashes of its buckets up to date through writes, expiries and purges.
+// The methods that keep the leaf hashes of a Merkle tree (BucketTree) up to date through writes, expiries and purges.
 #include "kit/hash.h"
 #include "repair/hash_tree/bucket_tree.h"
 
 namespace ashlar::repair {
 namespace {
 
-/// A bucket's hash is updated for at least this many writes, because even the smallest rescan costs as much as those.
+/// A leaf's hash follows at least this many writes before it is left to a rescan, which costs at least as much.
 constexpr std::uint32_t writes_allowed_least = 16;
 /// A large key group is measured again when about one in this many of its keys has been written or has expired.
 constexpr std::uint32_t watched_part = 16;
 
 }  // namespace
 
-/// Returns how many writes a bucket tracks before it becomes stale, which is between 0.5 and 2.5 per key. The number
-/// varies so that evenly written buckets do not all become stale at once.
+/// Returns how many writes are applied to a leaf's hash before the leaf is marked stale and left to a rescan. That is
+/// 0.5 to 2.5 writes per key, and varies so that evenly written leaves do not all become stale at once.
 std::uint32_t BucketTree::writes_allowed(const Place& bucket) const {
     const std::uint32_t keys = nodes_[bucket.node].content.keys;
     if (keys >= watched_) return keys / watched_part;
@@ -52,7 +52,7 @@ void BucketTree::update(Token token, const EntryTimeline& before, const EntryTim
         outdate(token);
         return;
     }
-    // An inner node may be left with too early a time for its next expiry or purge. advance() corrects that later.
+    // An inner node's time of its next expiry or purge may now be too early, which advance() corrects later.
     Content change = bucket.content;
     change += Delta{} - was.totals();
     for (Place at{0, whole_circle}; at.node != place.node; at = quarter_with(at, token)) {

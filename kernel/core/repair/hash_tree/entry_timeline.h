@@ -12,7 +12,7 @@
 
 namespace ashlar::repair {
 
-/// A default timeline stands for a key without an entry.
+/// The hash of an entry and its future changes. A default value stands for a key without an entry.
 struct EntryTimeline {
     Delta stored;                         ///< The entry's contribution before any expiry or purge.
     std::vector<Transition> transitions;  ///< The expiries in ascending order, and then at most one purge.

@@ -79,7 +79,7 @@ void SavedBuckets::invalidate_file() {
     owed_.assign({DirtyMark{TableId{}, whole_circle}});
 }
 
-/// Saved buckets that are smaller than the new one stay valid, because any write that invalidates it covers them too.
+/// Smaller saved buckets inside the new one need no dirty mark, because any later mark for the new one covers them too.
 bool SavedBuckets::make_way(const SavedBucket& bucket) {
     const auto at = first_overlapping(bucket.table, bucket.tokens);
     if (!overlaps(at, bucket.table, bucket.tokens)) return buckets_.size() < buckets_most;

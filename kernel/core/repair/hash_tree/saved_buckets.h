@@ -21,7 +21,7 @@ struct SavedBucket {
     TableId table;
     TokenRange tokens;
     Content content;
-    Sequence as_of = 0;  ///< The content includes exactly the engine's writes up to this one.
+    Sequence as_of = 0;  ///< The sequence number of the last engine write that the content includes.
 };
 
 struct DirtyMark {
@@ -30,7 +30,7 @@ struct DirtyMark {
     Sequence sequence = 0;  ///< The mark's sequence number. Buckets saved before it are invalid.
 };
 
-/// Calls `visit` for each dirty mark in the engine. It blocks.
+/// Calls `visit` for each record in the engine that invalidates saved buckets (a dirty mark). It may block.
 Result<void> read_dirty_marks(const Snapshot& snapshot, const std::function<void(const DirtyMark&)>& visit);
 
 class SavedBuckets {
@@ -49,7 +49,8 @@ public:
     /// Lets the engine purge a dirty mark that is no longer needed.
     void discard(const DirtyMark& mark) { obsolete_.push_back(mark); }
 
-    /// Returns whether this bucket has yet to be saved. If so, it invalidates a larger saved bucket that overlaps it.
+    /// Prepares to save a bucket, by invalidating any larger saved bucket that contains it. Returns false if the bucket
+    /// need not be saved, because the file already has the same content or is full.
     bool make_way(const SavedBucket& bucket);
     /// Adds a bucket in place of those that overlap it.
     void add(const SavedBucket& bucket);

@@ -16,13 +16,13 @@
 
 namespace ashlar::repair {
 
-/// Each method also updates `content`, the bucket's hash and size, to keep it consistent with the queue.
+/// Each method takes `content`, the hash and size of the Merkle leaf, and keeps it consistent with the queue.
 class TransitionQueue {
 public:
     /// The memory of one queued expiry or purge.
     static constexpr std::size_t transition_bytes = 40;
 
-    /// Creates an empty queue. Expiries and purges that the bucket already has are not queued, and will need a rescan.
+    /// Creates an empty queue. Expiries and purges of existing entries are not queued, so the first forces a rescan.
     explicit TransitionQueue(const Content& content);
 
     /// Queues an expiry or purge of a new entry. `capacity` limits each of the two kinds, and is at least 1.

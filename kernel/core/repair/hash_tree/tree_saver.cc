@@ -47,7 +47,7 @@ bool TreeSaver::collect() {
     std::vector<SavedBucket> changed;
     if (saved.prepare({}, engine_)) changed = forest_.take_changed(buckets_per_step, has_more);
     std::erase_if(changed, [&saved](const SavedBucket& bucket) { return !saved.make_way(bucket); });
-    // The dirty marks that invalidate the replaced buckets must be durable before the new buckets are saved.
+    // The records that invalidate the old saved buckets (dirty marks) must be written before the new ones are saved.
     if (!changed.empty() && !saved.prepare({}, engine_)) {
         forest_.note_all_changed();
         changed.clear();

@@ -64,7 +64,7 @@ private:
     Stage stage_ = Stage::resting;
     Instant save_at_{0};
     std::vector<SavedBucket> collected_;
-    Sequence as_of_ = 0;                  ///< The engine must have synced this write before a bucket is stored.
+    Sequence as_of_ = 0;  ///< The engine must have synced up to this sequence number before buckets are saved.
     std::optional<std::size_t> in_file_;  ///< The number of buckets in the file, if it can be appended to.
     TreeHeader written_header_;
     bool has_failed_ = false;

@@ -25,10 +25,11 @@ Result<void> WriteTrackingEngine::retire(const Retirement& retirement) noexcept 
     // Purging tombstones changes no hash, because hashes already leave out the tombstones that may be purged.
     if (!retirement.whole) return engine_.retire(retirement);
     forest_.saved().invalidate(retirement.table, retirement.tokens);
-    // Dropping a range must also work on a full disk, in which case the dirty mark is written before the next write.
+    // A failure to write the dirty mark is ignored, because dropping a range must work on a full disk. The mark is then
+    // written before the next write.
     (void)forest_.saved().prepare({}, engine_);
     if (auto retired = engine_.retire(retirement); !retired) return retired;
-    // A dropped table needs no tree, because a missing tree is equivalent to one that is entirely stale.
+    // The tree of a dropped table can be deleted, because a missing tree is treated as entirely stale.
     if (retirement.tokens == whole_circle)
         forest_.forget(retirement.table);
     else
@@ -46,8 +47,9 @@ Result<void> WriteTrackingEngine::give_up(const BadBlock& bad) noexcept {
     return {};
 }
 
-/// Whether a damaged block can be discarded without harming the saved trees. Losing a dirty mark would make an outdated
-/// bucket look valid, so a block that may hold such marks waits until all saved buckets are durably invalidated.
+/// Whether a damaged block can be discarded now. The block may hold dirty marks (saved_buckets.h), whose loss would
+/// make outdated saved buckets look valid. In that case this invalidates all saved buckets, and returns false until
+/// that invalidation is durable.
 bool WriteTrackingEngine::may_lose_marks_in(const BadBlock& bad) {
     if (!are_trees_saved_ || !bad.tokens.holds(tables::dirty_mark_token)) return true;
     if (const auto mark = replacing_marks_.find({bad.file, bad.offset}); mark != replacing_marks_.end())

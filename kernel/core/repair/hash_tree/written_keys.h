@@ -32,7 +32,7 @@ public:
     };
 
     /// Adds a key to the batch, before the key is written. Returns false if the batch would exceed key_bytes_most. The
-    /// first call decides how many `threads` can share the lookups.
+    /// first call takes one snapshot for each of the `threads` that will do the lookups.
     bool add(const EntryKey& key, StorageEngine& engine, std::size_t threads);
     std::size_t threads() const { return before_.size(); }
     const std::vector<Key>& keys() const { return keys_; }
@@ -43,8 +43,8 @@ public:
     /// Sorts the keys in the engine's order and removes duplicates.
     void sort();
     void erase_if(const std::function<bool(const Key&)>& is_unwanted) { std::erase_if(keys_, is_unwanted); }
-    /// Divides the keys into `shares` equal parts, at most threads(), and finds how the keys in part `share` have
-    /// changed in the snapshot `later`. `changes` has an element per key, which stays empty if the key cannot be read.
+    /// Looks up one part of the keys, number `share` of `shares`, before and after the writes (the snapshot `later`).
+    /// `shares` is at most threads(). `changes` has an element per key, which stays empty if the key cannot be read.
     void find_changes(std::size_t share, std::size_t shares, const Snapshot& later, const Joiner& joiner,
                       std::span<std::optional<Change>> changes) const;
 

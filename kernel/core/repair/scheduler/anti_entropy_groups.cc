@@ -82,7 +82,7 @@ void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const 
         group.failures = 0;
         group.not_before = turn.now.steady + std::min(PartitionSchedule::priority_pause, interval());
         partitions_.proven(running.group, running.began, epoch_, outcome.left_out, turn.now.steady);
-        // The replicas are responding again, so their other priority repairs can be retried at once.
+        // The replicas are responding again, so other urgent repairs that involve them can be retried at once.
         if (had_failed) partitions_.returned({group.owners.begin(), group.owners.end()}, turn.now.steady);
         fill_group(turn, running, outcome.left_out);
         end.age = turn.now.steady - running.began;
@@ -106,7 +106,7 @@ void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const 
     check_at_ = std::min(check_at_, turn.now.steady);
 }
 
-/// Stops treating the verified partitions as missing, because this node now has everything that any replica held.
+/// Stops treating the verified partitions as incomplete here, because this node now has all that any replica held.
 void AntiEntropy::fill_group(const port::Turn& turn, const RunningGroup& running, const GroupCells& left_out) {
     if (!tools_.missing.any()) return;
     const GroupState& group = partitions_.groups()[running.group];
@@ -137,7 +137,8 @@ void AntiEntropy::note_job_proof(const port::Turn& turn, const Running& running,
     }
     const std::vector<TableId>& tables = partitions_.map().replications[group.of.replication].tables;
     if (++group.job_proven != tables.size() * group.of.partitions.size()) return;
-    // The job has verified the whole group. Record that, except for partitions that have a schedule of their own.
+    // The repair job has now verified every partition of the group. Record the group as in sync, except for the
+    // partitions that are scheduled individually.
     GroupCells apart;
     for (const auto& [place, state] : partitions_.apart())
         if (state.group == index) apart.add(place.first, state.number);
@@ -163,7 +164,8 @@ void AntiEntropy::hear(const port::Turn& turn, NodeId from, const wire::GroupRes
     GroupCells left_out;
     if (std::ranges::find(group.owners, from) == group.owners.end()) return;
     if (!left_out.assign(end.left_out, group.of.partitions.size())) return;
-    // Do not take over the comparisons from the sender if it succeeded, or if it failed because a replica is down.
+    // Count the sender's comparison as an attempt, so that this node does not start its own. A failed comparison counts
+    // only if a replica is down, in which case this node would fail too.
     const bool lacks_owner = std::ranges::any_of(group.owners, [this](NodeId owner) { return down_.contains(owner); });
     if (end.proven || lacks_owner) partitions_.led(index, turn.now.steady);
     if (!end.proven) return;

@@ -1,8 +1,8 @@
 // Holds the ranges whose replicas are in sync until a survey of all members allows their tombstones to be purged.
 //
-// A survey (clear_survey.h) asks all members at once, so that each comparison need not. A purge needs two surveys. The
-// last one *before* the comparison supplies the members' clocks, which limit how recent a purged tombstone may be. The
-// next one *after* the comparison shows that no member still holds a deleted value. A range waits here for at most two
+// A survey (clear_survey.h) asks all members on behalf of many comparisons at once. A purge needs two surveys. The last
+// one *before* the comparison supplies the members' clocks, which limit how recent a purged tombstone may be. The next
+// one *after* the comparison shows that no member still holds a deleted value. A range waits here for at most two
 // surveys. Event loop only.
 #pragma once
 
@@ -19,7 +19,8 @@ public:
     struct Proof {
         TableId table;
         TokenRange tokens;
-        WallTime clock;  ///< The lowest clock reading of the replicas and of the earlier survey.
+        /// The earliest time on the clocks of the replicas, and of all members in the previous survey.
+        WallTime clock;
     };
     using Proven = std::function<void(const port::Turn&, const Proof&)>;
 
@@ -27,11 +28,11 @@ public:
     AwaitedProofs(ClearSurvey& survey, Duration lifetime, Proven proven)
         : survey_(survey), lifetime_(lifetime), proven_(std::move(proven)) {}
 
-    /// Returns the lowest clock reading of the last survey, or nothing if that survey failed or is too old.
+    /// Returns the earliest time on any member's clock in the last survey, or nothing if that failed or is too old.
     std::optional<WallTime> clock(Instant now) const;
     /// The members that made the last survey fail.
     std::vector<NodeId> withheld_by(Instant now) const;
-    /// Requests a survey. If it finds no member with hints or leftover data, each proof is passed to the callback.
+    /// Requests a survey. If no member has hints or leftover data, the `proven` callback receives these ranges.
     void await(const port::Turn& turn, const std::vector<Proof>& proofs);
     /// Forgets all waiting ranges and survey results. Call it when the replicas change or the clock is set back.
     void clear();

@@ -18,7 +18,7 @@ struct GroupExchangeRequest {
     TableId table;  ///< Any table of the group. Together with `token`, it identifies the group to the other replicas.
     Token token = 0;
     std::vector<NodeId> others;
-    /// The tables whose tombstones can be purged. Their partitions that hold tombstones must be compared on their own.
+    /// The tables with purgeable tombstones. Their partitions that hold any are left to individual comparisons.
     std::set<TableId> forgets;
     GroupToHash group;
 };

@@ -9,8 +9,7 @@
 namespace ashlar::repair {
 namespace {
 
-/// The limits on the scans for one comparison and for one table. They amount to a second or two of scanning if all
-/// leaves of the Merkle trees are stale.
+/// The most leaves that one comparison may scan, in total and per table. The total takes a second or two.
 constexpr std::size_t scans_most = 1024, table_scans_most = 64;
 /// One iteration of the event loop looks up at most this many partitions, at about a tenth of a microsecond each,
 /// because clients wait meanwhile.
@@ -34,12 +33,12 @@ SetHash hash_of(const std::vector<TableHashes>& tables) {
 bool GroupHashes::is_empty(TableId table) const {
     if (!tools_.forest.is_current(table)) return false;
     const BucketTree::Step all = tools_.forest.tree(table).first_of(whole_circle, Keep{group_.as_of, WallTime{0}});
-    // If any bucket is stale, first_of() covers only a prefix of the table.
+    // first_of() stops at the first stale leaf, so check that its result covers the whole table.
     return all.known && all.tokens == whole_circle && all.content.keys == 0;
 }
 
 void GroupHashes::go_on(const port::Turn& turn) {
-    // If no scan is needed, ask() calls its callback at once, which re-enters this function. The loop below continues.
+    // ask() may call its callback at once, which re-enters this function. The inner call leaves the work to this loop.
     if (std::exchange(is_looking_, true)) return;
     for (std::size_t asked = next_; next_ < group_.tables.size(); asked = next_) {
         const TableId table = group_.tables[next_];

@@ -46,7 +46,7 @@ public:
     /// seconds, or half of the time until `deadline` if that is not 0.
     void ask(const port::Turn& turn, bool with_users, Instant deadline, Then then);
     bool is_full() const { return questions_.size() >= surveys_max; }
-    /// Returns the earliest of `own` and the members' last reported clocks, so that one fast clock has no effect.
+    /// Returns the earliest of `own` and the times that the members last reported, so one fast clock has no effect.
     WallTime slowest_clock(WallTime own) const;
     void hear(const port::Turn& turn, NodeId from, const wire::RightsRequest& asked);
     void hear(const port::Turn& turn, NodeId from, const wire::RightsResponse& answer);

@@ -24,7 +24,7 @@ Result<void> check_new_names(const port::RenameTable& call) {
     return {};
 }
 
-/// Fails if the tables differ in permissions or deletion protection, since clients of the name would be surprised.
+/// Fails if the tables differ in permissions or deletion protection, because swapping them would silently change both.
 Result<void> check_same_protection(const port::Table& table, const port::Table& existing) {
     std::vector<std::string> different;
     if (table.readers != existing.readers) different.emplace_back("--readers");

@@ -12,7 +12,7 @@ struct Operation;
 /// Serves the calls that may wait for a write (port::may_wait).
 class WaitingCalls {
 public:
-    /// Is offered each request before it is validated. Returns true if the module has already answered the request.
+    /// Sees each waiting call before it is validated. Returns true if the module has answered it, which ends the call.
     virtual bool defers(const port::Turn& turn, const port::Request& request) = 0;
     /// Answers an admitted request, now or later.
     virtual void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) = 0;

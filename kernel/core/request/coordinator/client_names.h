@@ -27,7 +27,7 @@ private:
     std::uint32_t enrol(const port::User& user);
 
     std::map<wire::ClientName, std::uint32_t> numbers_;
-    std::vector<const wire::ClientName*> names_;  ///< The keys of numbers_, from number first_ on.
+    std::vector<const wire::ClientName*> names_;  ///< The keys of `numbers_`, indexed by number minus `first_`.
     std::uint32_t first_ = 1;
 };
 

@@ -61,7 +61,8 @@ bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::Ser
     const Walk& walk = table.placement->walk(op.token);
     if (tables::is_owner(walk, context_.catalogue.self())) return false;
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
-    // Only a replica can check that a restored value replaces no newer one. Last-write-wins needs no such check.
+    // A write with its own timestamp, as in a restore, must not replace a newer value, which only a replica can check.
+    // Under last-write-wins the timestamps decide, so any node may coordinate.
     if (op.written_at.us != 0 && !table.resolver.stamps_decide())
         std::erase_if(op.candidates, [&](const auto& target) { return !tables::is_owner(walk, target.node); });
     if (!op.candidates.empty() && op.candidates.front().node == context_.catalogue.self()) return false;
@@ -197,7 +198,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
     if (ask->is_covered) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
     ask->state = answer.fault.none() ? ReplicaRequest::State::yes : ReplicaRequest::State::no;
     if (!answer.fault.none()) {
-        // If another replica fails to finish the write, the chosen coordinator may still succeed.
+        // The failed node was asked only to replicate an existing copy, so the chosen coordinator may still succeed.
         const NodeId coordinator = coordinator_of(*op);
         if (coordinator.value != 0 && coordinator != from) {
             if (ask_next(turn, *op) || op->awaits_replicas()) return ops_.park(id);

@@ -1,7 +1,7 @@
 // Forwards a write to a replica of its key, and coordinates the writes that other nodes forward to this one.
 //
-// The sender asks one replica after another whether it is ready, and tells exactly one to coordinate the write. The
-// others may then only *finish* the write, which means replicating a copy that has already reached them.
+// The sender asks one replica after another whether it is ready, and tells exactly one to coordinate the write. If that
+// one fails, the others may only *finish* the write, by replicating a copy that has already reached them.
 //
 // The sending side is in forwarder.cc, and the receiving side in forwarded_writes.cc.
 #pragma once
@@ -53,7 +53,7 @@ private:
     struct State {
         NodeId coordinator;  ///< If set, the node that this node has chosen to coordinate the write.
         NodeId origin;       ///< If set, the node that forwarded the write to this one.
-        wire::Ref ref;       ///< The origin's reference for the write.
+        wire::Ref ref;       ///< The reference by which the forwarding node identifies the write.
         void clear() { *this = State{}; }
     };
     struct Admitted {

@@ -1,7 +1,8 @@
 // Finds out why a replica was slow, from a response that arrives after the request has completed without it.
 //
-// A speculative read can complete a request before the slow replica has reported what delayed it. One abandoned request
-// is therefore remembered per replica, and the cause in its late response is used for other delays at around that time.
+// A speculative read can complete a request before the slow replica has reported what delayed it. This class therefore
+// remembers one abandoned request per replica. The cause that its late response gives is then assumed for the replica's
+// other delays at around that time.
 #pragma once
 
 #include <map>

@@ -17,8 +17,7 @@ inline bool concerns_mirrors(const tables::ServedTable& table, const port::Reque
 Result<void> admit_mirror_write(tables::Catalogue& catalogue, WallTime now, const port::Table& table,
                                 const port::Request& request, View key);
 
-/// Whether the item is a mirror's CRDT operation. It replaces a whole value at once, so it may exceed
-/// limits.entry_bytes.
+/// Whether the item is a CRDT operation from a mirror. It carries a whole value, so it may exceed limits.entry_bytes.
 bool is_whole_crdt(const port::Table& table, const port::Request& request, const port::Item& item);
 
 /// Returns the target table to which the mirror record with this key belongs, or nullptr.

@@ -61,7 +61,7 @@ base::SlotId Operations::rename(base::SlotId id) {
 
 void Operations::begin_completing(Operation& op) {
     op.enter(Stage::completing);
-    op.epoch_wait.until = port::never;  // Replicas that are in another epoch get a hint instead.
+    op.epoch_wait.until = port::never;  // A replica that rejected the write's epoch gets a hint, not a retry.
     ++completing_;
     shares_.remove(op.table);
 }
@@ -194,7 +194,7 @@ void Operations::count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::
     const tables::ServedTable& table = context_.catalogue.at(op.table);
     const bool counts = state == ReplicaRequest::State::yes;
     ask.state = state;
-    // The failed replica may have been the substitute for a slow one, so speculative reads are allowed again.
+    // The failed replica may have been asked in place of a slow one, so allow another speculative read.
     if (!counts) {
         for (ReplicaRequest& other : op.asks) other.is_covered = false;
     }
@@ -242,7 +242,8 @@ void Operations::note_unanswered(const port::Turn& turn, Operation& op, const Re
     const NodeId node = ask.target.node;
     if (node == context_.catalogue.self())
         return op.waits.note(turn, ask.sent, op.stage() == Stage::with_leader ? Cause::queue : Cause::disk);
-    // Watch for a late response that explains the delay, except from a node that may itself be waiting for others.
+    // Watch for a late response that explains the delay. Leaders and coordinators are excluded, because they may be
+    // waiting for other nodes themselves.
     if (op.stage() != Stage::with_leader && op.stage() != Stage::forwarded)
         slow_.late().expect(now, node, ref_of(op.id), ask.sent);
     op.waits.note(turn, ask.sent, slow_.late().cause_of(now, node, now - ask.sent), node);
@@ -253,7 +254,7 @@ void Operations::note_pending(const port::Turn& turn, Operation& op) {
     if (stage == Stage::queued) return op.waits.note_since_last(turn, wire::WaitCause::queue);
     if (stage == Stage::looking_up || stage == Stage::resending)
         return op.waits.note_since_last(turn, wire::WaitCause::disk);
-    // Find out whether the operation is pausing for a new ring. Serial tables use `epoch_wait` for other waits too.
+    // Check whether the operation is waiting for a new ring. In a serial table, `epoch_wait` alone does not show that.
     const bool pauses = stage == Stage::with_leader ? !op.awaits_replicas() : op.epoch_wait.until != port::never;
     if (pauses) return op.waits.note_since_last(turn, wire::WaitCause::ring);
     for (const ReplicaRequest& ask : op.asks)

@@ -1,6 +1,6 @@
 // The operations in flight: their slots, timers and key locks, and the steps that all kinds of request share.
 //
-// Reads, writes, scans and forwarded writes use one instance, so timers that fall due together fire in slot order.
+// Reads, writes, scans and forwarded writes all share one instance, so their timers fire in one deterministic order.
 #pragma once
 
 #include <deque>
@@ -86,8 +86,8 @@ public:
                       const Walk& walk, const TokenRange& tokens) const;
     /// Begins a read quorum for `tokens`, with the replicas of the token `first` as its candidates.
     void choose_readers(Operation& op, const tables::ServedTable& table, const TokenRange& tokens, Token first) const;
-    /// Whether the read has ReadOptions::both_rings, and its partition is in the stage of a move in which the new
-    /// replicas take writes but do not serve ordinary reads yet.
+    /// Whether the read must ask both the old and the new replicas: it has ReadOptions::both_rings, and its partition
+    /// is in the stage of a move in which the new replicas take writes but do not serve ordinary reads yet.
     bool reads_both_rings(const Operation& op) const { return op.read_options.both_rings && is_joint(op.token); }
     Result<void> choose_readers_of_both_rings(Operation& op, const tables::ServedTable& table) const;
     /// Returns all targets of a write. The list is valid until the next call.
@@ -97,9 +97,10 @@ public:
     std::vector<View> candidate_datacentres(const Operation& op) const;
     /// Records a replica's response to a read. Only State::yes counts towards the quorum.
     void count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::State state);
-    /// Lets the responses of recently restarted replicas count towards the quorum. Returns false if there are none.
+    /// Lets the responses of recently restarted replicas, which may be stale, count. Returns false if there are none.
     bool count_returned(Operation& op);
-    /// If a recently restarted replica has responded, gives the others a moment to do so too. Returns whether it waits.
+    /// If a recently restarted replica has responded, starts a short wait for the other replicas, whose data is more
+    /// likely to be current. Returns whether the read is waiting.
     bool await_others(const port::Turn& turn, Operation& op) const;
     /// Records a replica's round-trip time for the failure detector, for speculative reads and for the slow log.
     void note_response_time(const port::Turn& turn, Operation& op, NodeId node, const wire::Waited& theirs);

@@ -79,8 +79,8 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
 
 void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
     // A replica's response counts only if the replica has complete data, because it might otherwise have lost a write
-    // that it acknowledged. A fallback node counts only if it has the key. The new replica of a moving partition counts
-    // even without complete data, because ReadOptions::both_rings asks it only for its recent writes.
+    // that it acknowledged. The exception is the new replica of a moving partition, which is asked only for its recent
+    // writes (ReadOptions::both_rings). A fallback node counts only if it has the key.
     bool holds = !answer.entry.empty() || answer.hash != 0;
     bool counts = answer.ok && (ask.target.owner() ? answer.complete || ask.sides == ring::wanted_side : holds);
     ask.returned = counts && ask.target.owner() && answer.returned && !op.reading.counts_returned;

@@ -16,7 +16,7 @@
 
 namespace ashlar::request {
 
-/// These return the key under which RecentRequests stores a write, and the hash of its value, which a retry must match.
+/// name_of() returns a write's key in RecentRequests, and what_of() the hash of its value, which a retry must match.
 inline RecentRequests::Name name_of(const Operation& op) {
     return RecentRequests::Name{op.request, op.table, kit::hash64(op.key)};
 }
@@ -53,10 +53,11 @@ public:
                                             Sequence sequence);
     /// Counts a response. Returns false if none was expected from this node.
     bool count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer);
-    /// Writes directly to the replicas behind a relay that has failed, or behind all late relays if `relay` is not set.
+    /// Writes directly to the remote replicas for which the node `relay` has failed to pass the write on. If `relay` is
+    /// not set, it does so for every relay that is overdue.
     void write_directly(const port::Turn& turn, Operation& op, NodeId relay);
-    /// Returns the replicas whose copy no node has stored. Pending requests count as stored unless the write has
-    /// `ended`.
+    /// Returns the replicas for which the write is stored neither on the replica nor on a fallback node. Unanswered
+    /// requests count as successful unless the write has `ended`.
     std::vector<NodeId> without_write(const Operation& op, bool ended) const;
     /// Stores a hint for every replica that lacks a write that has ended.
     void keep_hints(const port::Turn& turn, const Operation& op);

@@ -8,7 +8,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Whether a put_if with the context `expected` may replace what was read: its client must have seen every version.
+/// Whether a put_if may replace what was read, which requires that its context `expected` covers every version.
 bool condition_holds(View expected, const Reading* reading) {
     if (saw_nothing(expected)) return reading == nullptr || reading->values == 0;
     if (reading == nullptr) return false;
@@ -72,7 +72,7 @@ void ReadPhase::pass_by(const port::Turn& turn, Operation& op, ReplicaRequest& s
         return count_response(
             turn, op, silent.target.node,
             LocalReadResult{false, fail(Code::unavailable, "a replica is not responding"), {}, true, 0});
-    // If a fallback node was added, it is asked at once by a speculative read. The silent replica may still respond.
+    // Leaving the silent replica uncovered triggers a speculative read, which goes to the newly added fallback node.
     silent.is_covered = !replicas_.add_stand_in(op, silent.target);
 }
 
@@ -103,7 +103,7 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
     }
     if (op.doubted) return confirm_context(turn, op, reading);
 
-    // A retry must not replace its own first attempt, or a write that has replaced that attempt.
+    // Recognise a retry, which must replace neither its own first attempt nor a later write.
     const bool is_conditional = op.call == port::Call::put_if;
     if (reading != nullptr && (is_conditional || op.may_be_made()) && retries_.match_stored(turn, op, *reading, entry))
         return;
@@ -124,7 +124,8 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
     versions_.begin(turn, op, is_own ? &own : nullptr);
 }
 
-/// Restarts the write if the read has confirmed the versions that its context names, and otherwise rejects it.
+/// Checks a write's suspicious causal context against the entry that was read for this purpose. The write is routed
+/// again if the entry confirms the context's counters, and is rejected otherwise.
 void ReadPhase::confirm_context(const port::Turn& turn, Operation& op, const Reading* reading) {
     const View held = reading == nullptr ? View{} : View(reading->context);
     if (auto proven = admit_counters(context_, op.seen, held); !proven)

@@ -85,7 +85,6 @@ private:
     ToBatch batch_{*this};
     ToOrigin origin_{*this};
     base::Slab<Batch> batches_;
-    // These buffers are reused by every reply.
     std::vector<port::ReplyVersion> values_;
     Bytes reply_context_;
 };

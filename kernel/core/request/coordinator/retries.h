@@ -24,7 +24,8 @@ public:
     bool may_have_forgotten(Instant now) const {
         return !recent_.knows_all_since(Instant{now.us - context_.limits.tombstone_grace.us});
     }
-    /// Handles the operation as a retry and returns true, if the entry `held` (decoded: `reading`) has its request ID.
+    /// If the stored entry has the operation's request ID, handles the operation as a retry and returns true. `held` is
+    /// the encoded entry, and `reading` its decoded form.
     bool match_stored(const port::Turn& turn, Operation& op, const Reading& reading, View held);
     /// Replicates the stored entry again. Returns false if it lacks the write, which the caller should then reapply.
     bool resend(const port::Turn& turn, Operation& op, View held);

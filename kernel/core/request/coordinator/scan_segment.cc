@@ -48,8 +48,8 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, Operation& op, con
         if (!target) break;
         (void)ask_replica(turn, op, *target, !segment_of(op).parts.empty() || awaits_entries(op));
     }
-    // If the page fails, its error reports this segment's quorum. That is the right one, because a page without results
-    // reads only one segment at a time.
+    // Copy the quorum to the page, for its error report. A page fails only while it has no results, and until then it
+    // reads just one segment at a time.
     ops_.at(segment_of(op).page).quorum = op.quorum;
     if (op.quorum.enough()) return join_parts(turn, op);
     if (ops_.await_others(turn, op) || !op.quorum.impossible(ops_.candidate_datacentres(op))) return;
@@ -69,11 +69,12 @@ bool ScanCoordinator::is_outdated(const Operation& op) {
 }
 
 void ScanCoordinator::speculate(const port::Turn& turn, Operation& op, const tables::Target& target) {
-    // Ask for just a hash only if entries have arrived, because the slow replica may be the one that should send them.
+    // Ask for only a hash if the entries have already arrived. Otherwise this replica must send the entries.
     if (!ask_replica(turn, op, target, !segment_of(op).parts.empty())) advance_segment(turn, op, {});
 }
 
-/// Asks a replica for its entries, or with `can_compare` maybe only their hash. Returns whether a response is pending.
+/// Asks a replica for its entries. With `can_compare`, a listing of a key group asks only for their hash. Returns
+/// whether a response is pending.
 bool ScanCoordinator::ask_replica(const port::Turn& turn, Operation& op, const tables::Target& target,
                                   bool can_compare) {
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});

@@ -56,7 +56,7 @@ public:
         }
         return explain(now, op.table, op.key, op, failed);
     }
-    /// Like answered(), for a request that is answered in the step in which it arrived and has no operation left.
+    /// Like answered(), for a request that is answered in the step in which it arrived, without an Operation.
     const port::Timing* answered_at_once(const port::Turn& turn, const port::Request& request, bool failed);
 
     /// Reports a stall of the event loop. Replies leave at the end of a turn, so a stall delays even finished requests.
@@ -68,8 +68,8 @@ public:
     void hear(const port::Turn& turn, NodeId from, wire::Ref ref, const wire::Waited& theirs) {
         if (!late_.empty() && late_.hear(turn, from, ref, theirs, members_)) release(turn.now.steady, false);
     }
-    /// A slow request is held back until its silent replica reports the cause of the delay. This passes the requests
-    /// that are explained or have waited too long (or `all`) to the observer, whose owner must call it often.
+    /// Passes slow requests to the observer, and must be called often. A request that waited for a silent replica is
+    /// held back until the replica explains the delay or a few seconds have passed, unless `all` is set.
     void release(Instant now, bool all);
 
 private:
@@ -97,7 +97,6 @@ private:
         std::size_t key_bytes = 0;
         char key[wire::slow_key_bytes_max + 1];  ///< The extra byte shows whether the key was truncated.
     } latest_;
-    // These buffers are reused by every request.
     port::Timing timing_;
     wire::SlowEntry entry_;
 };

@@ -34,7 +34,7 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
         return repeat_stage(turn, id);
     }
     if (op.reading.count_returned_at <= turn.now.steady) {
-        // Other replicas were too slow, so recently restarted replicas, which may be stale, now count towards R.
+        // The other replicas were too slow, so count the responses of recently restarted ones, which may be stale.
         op.reading.count_returned_at = port::never;
         ops_.note_pending(turn, op);
         if (op.stage() == Stage::reading && ops_.count_returned(op))
@@ -51,7 +51,7 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
 
 /// Makes a speculative read in place of one slow replica, whose own response still counts if it arrives.
 void Supervisor::speculate(const port::Turn& turn, Operation& op) {
-    // If the table was dropped, the operation must end here, or its timer would fire again at once, for ever.
+    // If the table was dropped, the operation must end here, or its timer would keep firing without end.
     if (context_.catalogue.find(op.table) == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     const auto slow = std::ranges::find_if(op.asks, [](const ReplicaRequest& ask) {
         return ask.state == ReplicaRequest::State::waiting && !ask.is_covered;
@@ -157,8 +157,8 @@ void Supervisor::report_unanswered(const port::Turn& turn, const Operation& op) 
         const Duration waited = turn.now.steady - ask.sent;
         const bool is_read =
             op.stage() == Stage::reading || op.stage() == Stage::deciding || op.stage() == Stage::reading_segment;
-        // Records the wait so far as a latency sample, or only fast responses would be measured. A replica that has
-        // sent nothing since the request may be hung, and is skipped: it would inflate the speculation delay.
+        // Record the wait so far as a latency sample, because otherwise only fast responses would be measured. Skip a
+        // replica that has sent nothing since the request, because a hung node would inflate the speculation delay.
         if (is_read && ask.sent <= members_.heard(ask.target.node))
             ops_.timings().replica(op.table, Operations::read_kind(op), waited);
         // A timeout counts against the replica only after `silent_after`, since the client's deadline may be short.

@@ -56,7 +56,7 @@ bool has_seen_all(const Operation& op, const tables::ServedTable& table, View he
     return plain && !saw_nothing(op.seen) && kit::EntryWalk(kit::without_records(held)).context() == View(op.seen);
 }
 
-/// Returns this writer's highest dot in the entry. With per-key counters, that is the dot of the version just created.
+/// Returns `actor`'s highest dot in the entry. If the resolver counts per key, that is the new version's dot.
 Dot newest_of(const Actor& actor, const Reading& reading) {
     Dot newest{actor, 0};
     for (const Version& version : reading.versions) {
@@ -105,7 +105,7 @@ void VersionMaker::resend(const port::Turn& turn, Operation& op) {
 
 VersionMaker::Lookup VersionMaker::lookup_for(const port::Turn& turn, const Operation& op,
                                               const tables::ServedTable& table) const {
-    // A remove must report whether a value existed, and a write applied elsewhere is replicated from the stored entry.
+    // A remove must report whether a value existed, and completing another node's write replicates the stored entry.
     if (op.call == port::Call::remove || op.forwarding.only_finishes) return Lookup::required;
     if (table.resolver.resolver->needs_held(change_of(op, turn.now))) return Lookup::required;
     // A table that is over its quota accepts only writes that are no larger than what they replace.
@@ -121,7 +121,7 @@ VersionMaker::Lookup VersionMaker::lookup_for(const port::Turn& turn, const Oper
     return may_be_crowded ? Lookup::required : Lookup::if_in_memory;
 }
 
-/// Records what this node is known to hold as the lookup starts. Writes or a ring change may occur before it ends.
+/// Records how complete this node's data is when the lookup starts, because that may change before it ends.
 void VersionMaker::note_lookup(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
     // A replica that serves reads holds all versions that it has created under its current writer ID. It stores each
     // version locally first, and switches to a new ID whenever it gains partitions.
@@ -186,7 +186,7 @@ Result<void> VersionMaker::admit_sibling(const Operation& op, const Reading& rea
     return {};
 }
 
-/// Builds the timestamped change. A tombstone gets a time late enough that it is not purged before it has spread.
+/// Builds the change with its timestamp. A tombstone is dated after the purge cutoff, so that it has time to spread.
 Change VersionMaker::stamped_change(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
     Change change = change_of(op, turn.now);
     if (const WallTime least = context_.catalogue.tombstones_from();
@@ -224,7 +224,7 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
     const tables::DeduplicatingResolver& resolver = *table->resolver.resolver;
     const bool per_key = (table->resolver.capabilities & per_key_counters) != 0;
     Dot dot{dots_.actor(per_key), 0};
-    // With per-key counters, a node that lacks some of its own versions of the key could issue the same dot twice.
+    // If the resolver counts versions per key, a node that lacks its own earlier versions could issue a dot twice.
     if (per_key && !context_.catalogue.is_read_here(*table, op.token))
         return refuse(fail(Code::unavailable,
                            "this node is still rebuilding the key, and the table's conflict resolver needs all its "

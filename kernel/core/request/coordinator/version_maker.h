@@ -1,4 +1,4 @@
-// Builds the entry of a write: looks up this node's entry if it matters, takes a dot, and calls the conflict resolver.
+// Builds the entry of a write: looks up this node's entry if necessary, assigns a dot, and calls the conflict resolver.
 //
 // A write that waits for its lookup holds its key's lock, so two writes never build on the same stored entry.
 #pragma once

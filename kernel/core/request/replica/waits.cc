@@ -12,7 +12,8 @@ void Waits::add(Instant since, const wire::Wait& wait) {
         longest_ = wait;
 }
 
-/// Records a wait that began at `since`. Time not explained by `theirs` or by a local stall gets the cause in `rest`.
+/// Records a wait that began at `since`. It is split into the other node's waits (`theirs`), any stall of this node,
+/// and a remainder, which is attributed to the cause in `rest`.
 void Waits::note_long(const port::Turn& turn, Instant since, wire::Wait rest, const wire::Waited& theirs) {
     const Duration whole = turn.now.steady - since;
     // Usually the other node reports no wait and there was no stall.

@@ -19,8 +19,8 @@ public:
         idle_since_ = now;
         if (unread.us != 0) longest_ = {wire::WaitCause::stall, {}, {}, unread};
     }
-    /// Starts tracking a message from another node. Its arrival time during a stall of the event loop is unknown, so
-    /// the whole stall counts as waiting time. The sender caps this at the round trip that it has measured.
+    /// Starts tracking a message from another node. If it arrived during a stall of the event loop, the exact time is
+    /// unknown, so the whole stall counts as waiting. The sender later caps that at the round trip that it measured.
     void begin_heard(const port::Turn& turn) {
         const Instant now = turn.now.steady;
         longest_ = {};
@@ -33,7 +33,7 @@ public:
     }
     /// Notes a wait that began when the previous one ended.
     void note_since_last(const port::Turn& turn, wire::WaitCause cause) { note(turn, idle_since_, cause); }
-    /// Notes a response whose sender reports the waits `theirs`. The rest of the round trip is network time.
+    /// Records a round trip in which the other node reports the waits `theirs`. The remainder counts as network time.
     void note_response(const port::Turn& turn, Instant sent, NodeId from, const wire::Waited& theirs,
                        const member::Members& members) {
         if (turn.now.steady.us - sent.us > ignored.us) note_long_response(turn, sent, from, theirs, members);

@@ -19,7 +19,7 @@ struct KeyWindow {
     bool holds(View key) const { return View(low) <= key && (high.empty() || key < View(high)); }
     /// Returns the bound at which a scan of contiguous keys ends in this direction, for RangeQuery::stop.
     View stop(bool reverse) const { return reverse ? low : high; }
-    /// Moves a page position into this window. The position may come from a scan with other bounds.
+    /// Clamps a page position to this window, because the position may come from a scan with other bounds.
     Page within(Page page) const;
 };
 

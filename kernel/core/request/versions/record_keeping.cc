@@ -53,7 +53,7 @@ void RecordKeeping::look(Instant now) {
             return;
         oldest = std::max(oldest, entry->convergence_age + members_.entry_age(member.node, now));
     }
-    // An age that reaches back before the start of the monotonic clock cannot be represented.
+    // Give up if that age reaches back before the start of the monotonic clock, as no Instant can express that.
     if (oldest.us > now.us) return;
     delivered_ = Instant{now.us - oldest.us};
 }

@@ -24,7 +24,7 @@ public:
 
     /// Whether writes store their request IDs, as they do if there are other nodes and all of them support this.
     bool is_on(Instant now);
-    /// Whether a replica in `walk` has just stopped responding. Clients may then be retrying writes that it applied.
+    /// Whether one of the key's replicas has just stopped responding. Clients may then retry writes that it applied.
     bool is_in_doubt(Instant now, const Walk& walk) const;
     /// Returns the time before which request records can be dropped. This node must have complete data for the key.
     WallTime horizon(const Now& now);
