@@ -51,7 +51,7 @@ class Folder(unittest.TestCase):
 
 
 @unittest.skipUnless(shutil.which("apt-get"), "needs apt")
-class Choice(Folder):
+class PackageChoice(Folder):
     def setup(self, offered: set[str], installed: set[str], *words: str) -> "subprocess.CompletedProcess[str]":
         for folder in "etc/apt/apt.conf.d", "etc/apt/preferences.d", "var/lib/apt/lists/partial", "var/cache/apt/archives/partial":
             (self.root / folder).mkdir(parents=True, exist_ok=True)
@@ -78,7 +78,7 @@ class Choice(Folder):
     def test_a_default_boost_that_is_new_enough_is_preferred(self) -> None:
         self.assertEqual(self.installs(DEBIAN_13, set(), "release"), {*boost(""), "bolt-17"})
 
-    def test_versions_are_compared_as_numbers(self) -> None:
+    def test_package_versions_are_compared_as_numbers(self) -> None:
         self.assertEqual(self.installs({*default_boost("1.75"), *boost("1.100"), *boost("1.90")}, set()), boost("1.90"))
 
     def test_installed_versions_of_boost_and_bolt_are_not_replaced(self) -> None:
@@ -121,7 +121,7 @@ class Bolt(Folder):
         self.write(folder + "/merge-fdata")
         return self.write(folder + "/llvm-bolt", f"#!/bin/sh\necho LLVM version {version}.0.6\n").parent
 
-    def test_the_oldest_usable_version_is_found(self) -> None:
+    def test_the_oldest_usable_version_of_bolt_is_found(self) -> None:
         find_bolt = runpy.run_path(str(ROOT / "packaging/code_layout.py"))["find_bolt"]
         self.write("llvm-16/bin/clang")
         self.install("llvm-15/bin", 15)

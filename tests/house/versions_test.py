@@ -13,7 +13,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = (0, 8, 0)
 
 
-class Texts(unittest.TestCase):
+class VersionMentions(unittest.TestCase):
     def test_mentions_of_a_version_later_than_the_build_are_reported(self) -> None:
         for text in ('"Start them with 0.9.0 first"', "It needs 0.8.1.", "since 0.10.0", "ashlar-server_0.9.0_amd64.deb", "Ashlar 2.0", "v0.9.0",
                      "nodes of 0.9", "release\n0.9", "all members at 1.0.0", "use 1.0.0 or later", "| 12 | 0.9.0 |"):
@@ -34,7 +34,7 @@ class Texts(unittest.TestCase):
         self.assertEqual(list(later_formats("page", "format_bytes = 4096", BUILD)), [])
 
 
-class Tree(unittest.TestCase):
+class WholeRepository(unittest.TestCase):
     """Runs the whole check on a temporary copy of the repository's files that state the version."""
 
     def setUp(self) -> None:
@@ -58,7 +58,7 @@ class Tree(unittest.TestCase):
     def blamed(self) -> set[str]:
         return {problem.split()[0].split(":")[0] for problem in problems(self.root)}
 
-    def test_a_raised_version_fails_until_all_copies_of_it_and_the_changelog_are_updated(self) -> None:
+    def test_the_check_fails_after_a_version_bump_until_all_copies_and_the_changelog_are_updated(self) -> None:
         self.assertEqual(self.blamed(), set())
         self.change("meson.build", self.version, "77.0.0")
         self.assertEqual(self.blamed(), {*self.copies, "CHANGELOG.md"})
@@ -67,12 +67,12 @@ class Tree(unittest.TestCase):
         self.change("CHANGELOG.md", "\n## ", "\n## 77.0.0\n\n## ")
         self.assertEqual(self.blamed(), set())
 
-    def test_a_build_that_is_older_than_its_documents_fails(self) -> None:
+    def test_the_check_fails_if_the_documents_name_a_later_version_than_the_build(self) -> None:
         self.change("meson.build", self.version, "0.6.0")
         self.tool("--write")
         self.assertLessEqual({"CHANGELOG.md", "docs/internals/wire.md", "kernel/core/wire/roster_entry.h"}, self.blamed())
 
-    def test_a_new_node_protocol_fails_unless_the_documentation_lists_it(self) -> None:
+    def test_the_check_fails_for_a_new_node_protocol_that_the_documentation_does_not_list(self) -> None:
         self.change("kernel/core/wire/roster_entry.h", "protocol_max = ", "protocol_max = 1")
         self.assertIn("docs/internals/wire.md", self.blamed())
 

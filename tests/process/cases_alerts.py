@@ -59,7 +59,7 @@ class Failing(unittest.TestCase):
             thread.join()
 
 
-class OfClusters(Failing):
+class ClusterAlerts(Failing):
     def test_the_cluster_alerts_fire_as_two_of_three_nodes_fail(self):
         cluster = Cluster(self.workspace, 3, limits__hint_bytes="1 MiB", repair__convergence_target="20 s",
                           partitioner__equal_partitions__partitions=16, **QUICK).start()
@@ -93,8 +93,8 @@ class OfClusters(Failing):
             prometheus.wait_firing("AshlarRequestsRefused")
 
 
-class OfNodes(Failing):
-    def test_the_node_alerts_fire_for_nodes_with_the_matching_faults(self):
+class NodeAlerts(Failing):
+    def test_each_node_alert_fires_for_a_node_with_the_fault_that_it_describes(self):
         waiting = self.workspace.daemon("waiting", cluster__initial_size=3, listen__peers="127.0.0.1:0",
                                         listen__background="127.0.0.1:0", listen__http="127.0.0.1:0").start()
         crowded = self.workspace.daemon("crowded", limits__connections=1, listen__http="127.0.0.1:0").start()
@@ -147,7 +147,7 @@ class OfNodes(Failing):
         return daemon
 
 
-class OfDisks(Failing):
+class DiskAlerts(Failing):
     def test_the_disk_alerts_fire_when_the_disk_fills_up(self):
         disk = mount(48)
         self.addCleanup(unmount, disk)

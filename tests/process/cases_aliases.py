@@ -65,7 +65,7 @@ class Comparing:
         return done.stdout.decode()
 
 
-class Hidden(unittest.TestCase):
+class HiddenAliases(unittest.TestCase):
     def commands(self, *above):
         yield above
         for line in printed("--complete", *above, "").splitlines():
@@ -95,10 +95,10 @@ class Hidden(unittest.TestCase):
 
 
 class WithoutTls(Comparing, OneNode):
-    def test_errand_is_an_alias_of_job(self):
+    def test_the_errand_command_is_an_alias_of_the_job_command(self):
         self.same("errand list")
 
-    def test_requests_a_second_is_an_alias_of_rate_limit(self):
+    def test_the_requests_a_second_option_is_an_alias_of_the_rate_limit_option(self):
         self.ok("table create limited")
         for option in "--requests-a-second 500", "--requests-a-second=500":
             table = self.same("table alter limited " + option, before=lambda: self.ok("table alter limited --rate-limit 0"))
@@ -170,7 +170,7 @@ class WithTls(Comparing, WithUsers):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.ok("scan -t bench --count").strip(), "7")
 
-    def test_keys_is_an_alias_of_the_cert_command(self):
+    def test_the_keys_command_is_an_alias_of_the_cert_command(self):
         other = self.workspace.file("other")
         self.ok("keys init --dir " + other)
         self.assertTrue(os.path.exists(other + "/authority.key"))
@@ -197,7 +197,7 @@ class WithTls(Comparing, WithUsers):
                           after=lambda: self.assertEqual(setting(self.cli.json("acl")[1]), wanted, (command, option)))
         self.assertTrue(json.loads(self.ok("table create closed --named-only --json"))["named_only"])
 
-    def test_anyway_overrides_a_safety_check_like_force(self):
+    def test_the_anyway_option_overrides_a_safety_check_like_the_force_option(self):
         self.ok("cluster grant admin admin")
         self.assertEqual(self.bare("put", "k", "v", "--tls-dir", self.web).returncode, 0)
         saved = self.cli.json("acl")[1]

@@ -31,7 +31,7 @@ class WithAuditFiles(WithUsers):
         return [(line["user"], line["text"]) for line in map(json.loads, self.text(node).splitlines()) if line["kind"] == kind]
 
 
-class Changes(WithAuditFiles):
+class ChangeHistory(WithAuditFiles):
     def test_every_node_logs_what_changed_and_which_user_changed_it(self):
         forger = "ann' from 10.0.0.4: drop table 'x\u202e"
         self.audited_cluster(forger)
@@ -71,7 +71,7 @@ class Changes(WithAuditFiles):
         self.assertNotIn("secret", self.text("node1"))
 
 
-class Warnings(WithAuditFiles):
+class SecurityWarnings(WithAuditFiles):
     def test_a_security_warning_of_one_node_appears_in_the_status_of_all_nodes(self):
         cluster = self.audited_cluster()
         self.does("admin", "cluster grant admin admin")
@@ -122,7 +122,7 @@ class TableNames(WithUsers):
         self.assertNotIn("wages", ask(self.daemon.http_port, "/ready", tls=self.tls("admin"))[2])
 
 
-class RightsFiles(WithUsers):
+class AclFiles(WithUsers):
     def test_acl_apply_accepts_utf_8_and_utf_16_and_reports_the_position_of_errors(self):
         self.one_node()
         good = '{\n  "cluster": {},\n  "tables": {\n    "default": {"readers": ["J\u00f6rg"]}\n  }\n}\n'

@@ -68,7 +68,7 @@ class ScalingCluster(unittest.TestCase):
         return said
 
 
-class Advice(ScalingCluster):
+class CapacityAdvice(ScalingCluster):
     def test_status_logs_and_metrics_report_that_the_cluster_has_enough_nodes(self):
         enough = "3 nodes are enough: "
         wait_until("advice", lambda: enough in self.ashlar("cluster", "advice"))

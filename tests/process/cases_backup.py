@@ -90,7 +90,7 @@ def wait_for_lasting_files(daemon, scratch):
     wait_at_rest(daemon)
 
 
-class Disaster(Cases):
+class DiskLoss(Cases):
     def test_every_write_acknowledged_before_a_backup_survives_the_loss_of_all_disks(self):
         with Workspace() as workspace:
             place = workspace.file("backups")
@@ -219,7 +219,7 @@ class OneNode(Cases):
             for i in range(200):
                 wait_until("a write", lambda i=i: written(i))
 
-    def test_overwriting_a_table_in_use_needs_an_option_and_reports_the_changed_keys(self):
+    def test_restoring_over_a_table_in_use_needs_the_overwrite_option_and_reports_the_changed_keys(self):
         with Store(self.daemon.client_port) as store:
             self.ok(self.cli, "backup", "restore", "--from", self.place, "-t", "cart", "--into", "used")
             store.put(PutRequest(table="used", key=b"cart7", value=b"newer", overwrite=True))
@@ -302,7 +302,7 @@ class OneNode(Cases):
         self.assertRegex(refused.stderr, rb"nothing was changed: at least .* of disk space is needed in the cluster")
         self.assertNotIn(b"cart", self.ok(full, "table", "list").stdout)
 
-    def test_commands_of_the_user_can_store_backups_and_deleting_one_keeps_the_files_of_others(self):
+    def test_backups_work_with_custom_storage_commands_and_deleting_a_backup_keeps_shared_files(self):
         bucket = self.workspace.file("bucket")
         os.mkdir(bucket)
         commands = {"ASHLAR_BACKUP_TO_COMMAND": "cat > %s/$ASHLAR_BACKUP_FILE" % bucket,
@@ -389,7 +389,7 @@ class OneNode(Cases):
         self.assertRegex(again.stderr, rb"resuming after [0-9,]+ keys")
         self.assertIn(b"Every key was read back", again.stdout)
 
-    def test_calls_on_checkpoints_reject_invalid_files_offsets_and_sizes(self):
+    def test_the_admin_calls_for_checkpoints_reject_invalid_files_offsets_and_sizes(self):
         with Operator(self.daemon.admin_port) as operator:
             number = operator.checkpoint(admin.CheckpointRequest()).checkpoint
 
@@ -421,7 +421,7 @@ class OneNode(Cases):
                 operator.checkpoint(admin.CheckpointRequest(checkpoint=one, remove=True))
 
 
-class Memory(Cases):
+class MemoryEngine(Cases):
     def test_backup_and_restore_work_with_the_memory_engine(self):
         with Workspace() as workspace:
             daemon = workspace.daemon(storage_engine__use="memory").start()

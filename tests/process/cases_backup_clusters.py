@@ -92,7 +92,7 @@ class TwoClusters(Shared):
         self.ok(third, "backup", "restore", others, "--from", self.place)
         self.assertEqual(self.ok(third, "get", "page").stdout, b"of the wiki")
 
-    def test_a_cluster_with_data_restores_the_backup_of_another_cluster_only_if_it_is_named(self):
+    def test_a_cluster_with_data_restores_another_clusters_backup_only_if_the_user_names_that_backup(self):
         mine = self.back_up(self.orders)
         refused = self.ok(self.wiki, "backup", "restore", "--from", self.place, code=1)
         self.assertRegex(refused.stderr, rb"nothing was changed: backup .* was taken from another cluster.*default already has entries here")
@@ -233,7 +233,7 @@ class IncompleteBackups(Shared):
             return json.loads(lines.readline())
 
 
-class OneKey(Shared):
+class SingleKeyReads(Shared):
     def test_a_single_key_can_be_read_from_a_backup(self):
         for engine, partitioner in (("lsm", "equal_partitions"), ("memory", "ordered")):
             daemon = self.workspace.daemon(engine, storage_engine__use=engine, partitioner__use=partitioner, cluster__name=engine).start()

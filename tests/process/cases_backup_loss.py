@@ -51,7 +51,7 @@ class Losses(unittest.TestCase):
                 self.assertEqual({item.status for item in answer.items}, {constants.STATUS_OK})
 
 
-class Counts(Losses):
+class EntryCounts(Losses):
     def test_a_backup_counts_every_entry_exactly_once(self):
         """The node counts its entries in batches, so the test stores more than one batch. One of the entries is a tombstone."""
         for engine in ("lsm", "memory"):
@@ -83,7 +83,7 @@ class Counts(Losses):
         self.back_up(cli)
         self.assertIn("the backup was not verified", self.ok(cli, "backup", "verify", "--ashlard", "/bin/false", code=3))
 
-    def test_an_older_backup_that_names_the_wrong_engine_is_read_with_the_right_one(self):
+    def test_an_old_backup_whose_manifest_names_the_wrong_storage_engine_can_still_be_read(self):
         daemon = self.workspace.daemon().start()
         cli = Cli(daemon)
         self.fill(daemon, 900)
@@ -123,7 +123,7 @@ class Engines(Losses):
         self.assertEqual(self.json(cli, "backup", "restore", "-t", "solo", "--into", "again")["tables"][0]["stored"], 900)
 
 
-class WhichBackup(Losses):
+class BackupSelection(Losses):
     def test_a_backup_taken_after_all_disks_were_lost_does_not_replace_the_last_good_backup(self):
         daemon = self.workspace.daemon().start()
         self.fill(daemon, 5)
@@ -207,7 +207,7 @@ class TwoBackups(Losses):
         self.assertEqual(sorted(json.loads(self.values("sums", "days")[0])), ["today", "yesterday"])
         self.assertEqual(self.values("carts", "siblings"), ["today", "yesterday"])
 
-    def test_a_newer_backup_replaces_values_restored_from_an_older_one_but_not_later_writes(self):
+    def test_restoring_a_newer_backup_replaces_previously_restored_values_but_keeps_later_writes(self):
         self.ok(self.cli, "backup", "restore", self.backups[0])
         self.ok(self.cli, "put", "-t", "carts", "rewritten", "by an application")
         kept = self.ok(self.cli, "backup", "restore", self.backups[1], "--keep-existing")
@@ -219,7 +219,7 @@ class TwoBackups(Losses):
         self.assertEqual(self.values("seats", "changed"), ["yesterday"], "a fencing token does not tell the age of its value")
         self.assertNotIn("wrote or removed later", kept + said)
 
-    def test_restoring_an_older_backup_keeps_the_values_restored_from_a_newer_one(self):
+    def test_restoring_an_older_backup_keeps_the_values_restored_from_a_newer_backup(self):
         for backup in reversed(self.backups):
             self.ok(self.cli, "backup", "restore", backup)
         self.assert_today(self.TABLES)
@@ -230,7 +230,7 @@ class TwoBackups(Losses):
         self.assertEqual(self.values("carts", "changed"), ["today"])
 
 
-class Majority(Losses):
+class LostMajority(Losses):
     def test_the_surviving_node_explains_how_to_recover_from_a_lost_majority(self):
         cluster = Cluster(self.workspace, 3, "shop").start()
         for number in (1, 2):
@@ -243,7 +243,7 @@ class Majority(Losses):
         wait_until("the reason", lambda: "majority" in Cli(cluster.daemons[1]).json("status")[1]["problem"])
 
 
-class Access(WithUsers):
+class RestoredPermissions(WithUsers):
     def setUp(self):
         super().setUp()
         self.one_node("web", "thief", "later", "on-duty")

@@ -124,7 +124,7 @@ class Verification(Places):
             self.assertRegex(said, rb"damaged  [0-9]+ blocks of node node1 \(already damaged before the backup\)")
         self.assertIn(b"The blocks in the files were not checked", self.ok("backup", "verify", **self.commands).stdout)
 
-    def test_an_upload_command_that_fails_but_reports_success_fails_the_backup(self):
+    def test_a_backup_fails_if_its_upload_command_hides_a_failure(self):
         store = self.commands["ASHLAR_BACKUP_TO_COMMAND"]
         unlisted = {name: text for name, text in self.commands.items() if "LIST" not in name}
         for hides, place, words in (
@@ -224,7 +224,7 @@ class Retention(Places):
         self.ok("backup", "create", code=1, **{**self.commands, "ASHLAR_BACKUP_TO_COMMAND": "false"})
         self.assertEqual(told(), made)
 
-    def test_prune_keeps_the_backups_that_its_rules_select(self):
+    def test_prune_keeps_the_backups_that_the_retention_options_select(self):
         self.ok("backup", "create", "--to", self.place)
         newest = manifest(self.place)["id"]
         self.assertRegex(self.ok("backup", "prune", "--from", self.place, code=2).stderr, rb"specify which backups to keep")

@@ -11,7 +11,7 @@ UNITS = "/usr/local/lib/systemd/system/ashlar-backup."
 PLACE = "/var/lib/ashlar-backup"
 
 
-class EachNight(unittest.TestCase):
+class NightlyBackup(unittest.TestCase):
     long = True
 
     @classmethod

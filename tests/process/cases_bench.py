@@ -69,7 +69,7 @@ class OneServer(OneNode):
             self.assertEqual(found, 1, words)
             self.assertGreater(document["checks"]["wrong"], 0, words)
 
-    def test_requests_at_a_fixed_rate_count_their_wait_during_a_server_pause_as_latency(self):
+    def test_at_a_fixed_rate_the_latency_includes_the_time_queued_during_a_server_pause(self):
         self.bench()
         document = wait_until("a run with a pause in it", self.paused_run)
         # Every request that was scheduled during the pause must count as slow. That is a sixth of all requests, not just the four

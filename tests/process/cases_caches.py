@@ -67,7 +67,7 @@ class Framework:
         self.assertTrue(self.cache.add("cup", "milk"))
         self.assertEqual(self.cache.get("cup"), "milk")
 
-    def test_how_long_an_entry_lives_follows_its_timeout(self):
+    def test_the_timeout_of_an_entry_sets_its_ttl(self):
         self.cache.set("usual", 1)
         self.cache.set_many({"hour": 1}, 3600)
         self.cache.add("always", 1, self.never)
@@ -78,7 +78,7 @@ class Framework:
         self.cache.set("hour", 1, 1)
         wait_until("its end", lambda: self.cache.get("hour") is None)
 
-    def test_values_too_large_are_not_cached_and_evict_the_old_value(self):
+    def test_an_oversized_value_is_not_cached_and_evicts_the_old_value(self):
         self.cache.set_many({"page": "old", "other": "old"})
         with self.assertLogs("ashlar", "WARNING") as told:
             self.cache.set("page", os.urandom(20_000))
@@ -87,7 +87,7 @@ class Framework:
         self.assertEqual([self.cache.get(key) for key in ("page", "other", "small")], [None, None, "new"])
         self.assertEqual(len([line for line in told.output if "not cached" in line]), 1, told.output)
 
-    def test_a_table_that_does_not_exist_is_an_error(self):
+    def test_using_a_table_that_does_not_exist_raises_an_error(self):
         import ashlar
         self.assertRaises(ashlar.Rejected, self.opened(table="none").set, "cup", "tea")
 
@@ -131,7 +131,7 @@ class Framework:
             remove(cache)
             self.assertEqual((calls.count("remove"), cache.get("7"), cache._cache.table.count(self.prefix)), (0, None, 0))
 
-    def test_a_large_removal_writes_no_marker_that_older_libraries_would_read_as_a_value(self):
+    def test_a_bulk_removal_writes_no_placeholder_that_older_libraries_would_return_as_a_value(self):
         import ashlar._cache_removal as removal
         self.cache.set_many({str(at): at for at in range(150)})
         before = {one.key: one.value for one in table.scan(self.prefix)}
@@ -140,7 +140,7 @@ class Framework:
         self.assertEqual({one.key: one.value for one in table.scan(self.prefix)}, before)
         self.cache.clear()
 
-    def test_in_a_serial_table_an_increment_adds_no_ttl_to_a_number_that_has_none(self):
+    def test_in_a_serial_table_an_increment_does_not_add_a_ttl_to_an_existing_counter(self):
         self.exact()
         self.cache.set("hits", 5, self.never)
         self.assertEqual([self.increase("hits", 1), self.increase("hits", 1)], [6, 7])

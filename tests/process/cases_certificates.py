@@ -42,7 +42,7 @@ class Certificates(unittest.TestCase):
 
 
 class Renewal(Certificates):
-    def test_a_certificate_renewed_with_the_command_from_status_is_loaded_without_a_signal(self):
+    def test_the_renewal_command_that_status_suggests_works_and_the_node_needs_no_sighup(self):
         self.keys("init")
         self.keys("node", "node1", "--address", "127.0.0.7", "--days", "20")
         installed = self.workspace.file("node.pem")
@@ -127,7 +127,7 @@ class Revocation(Certificates):
             store.get(GetRequest(table="default", key=b"k"))
 
 
-class Company(Certificates):
+class CompanyCa(Certificates):
     def test_the_node_and_the_cli_accept_certificates_of_an_intermediate_ca(self):
         """Only the intermediate CA is trusted, as the manual advises."""
         root = Authority(self.workspace.file("root"))
@@ -199,7 +199,7 @@ def as_on_a_share():
         raise OSError(ctypes.get_errno(), "seccomp")
 
 
-class Folder(Certificates):
+class CaDirectory(Certificates):
     @unittest.skipIf(os.uname().machine != "x86_64", "its system calls have other numbers")
     def test_the_ca_directory_may_be_on_a_network_share(self):
         for words in ["init"], ["node", "n1"], ["client", "shop"], ["renew", "--all"], ["renew", "--authority"]:
@@ -225,8 +225,8 @@ class Folder(Certificates):
         self.assertEqual(Cli(daemon)("--tls-dir", self.folder + "/client-shop", "put", "k", "v").stderr, b"")
 
 
-class Words(Certificates):
-    def test_the_tls_directory_variable_may_name_the_directory_that_init_creates(self):
+class TlsDirectoryAndWarnings(Certificates):
+    def test_ashlar_tls_dir_may_point_to_the_directory_that_cert_init_creates(self):
         self.keys("init", ASHLAR_TLS_DIR=self.folder)
         self.keys("node", "node1", ASHLAR_TLS_DIR=self.folder)
         daemon = self.node(security__bundle=self.folder + "/node-node1.pem").start(ASHLAR_TLS_DIR=self.folder, ASHLAR_KEYS=self.folder)

@@ -41,7 +41,7 @@ class LossyProxy(socketserver.ThreadingTCPServer):
         threading.Thread(target=self.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True).start()
 
 
-class LostAnswers(OneNode):
+class LostResponses(OneNode):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -70,7 +70,7 @@ class LostAnswers(OneNode):
         code, answer, sent = self.lossy("update", "-t", "seats", "sold", "--increment", "5")
         self.assertEqual((code, answer["value"], sent, self.value("seats", "sold")), (0, 5, 2, b"5"))
 
-    def test_in_eventually_consistent_tables_only_a_blind_put_that_adds_a_sibling_is_retried(self):
+    def test_in_an_eventually_consistent_table_only_a_blind_put_is_retried_and_only_if_the_table_keeps_siblings(self):
         code, _, sent = self.lossy("put", "blind", "once", "--blind")
         self.assertEqual((code, sent, self.value("default", "blind")), (0, 2, b"once"))
         for words in (["put", "k", "v"], ["put", "new", "v", "--if-absent"], ["remove", "k"], ["put", "-t", "latest", "k", "v", "--blind"],

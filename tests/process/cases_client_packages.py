@@ -259,7 +259,7 @@ class Packages(Project):
             operator.create_table(admin.CreateTableRequest(name="hits", resolver="crdt"))
             operator.create_table(admin.CreateTableRequest(name="counters", resolver="serial"))
 
-    def test_node_archive_from_npm_pack_installs_offline_and_runs_the_readme_examples(self):
+    def test_the_node_js_package_installs_offline_and_runs_the_readme_examples(self):
         if not shutil.which("npm"):
             self.skipTest("there is no npm here: tools/setup npm installs it")
         folder = self.project("node")
@@ -304,7 +304,7 @@ class Packages(Project):
         return folder
 
     @needs("esbuild")
-    def test_node_library_works_in_commonjs_and_esm_bundles(self):
+    def test_the_node_js_library_works_in_commonjs_and_esm_bundles(self):
         example = examples("node", "js")[0]
         imports, rest = example.split("\n", 1)
         folder = self.with_library("bundles", {"program.js": "%s\nvoid (async () => {%s})()" % (imports, rest)})
@@ -317,7 +317,7 @@ class Packages(Project):
             self.assertEqual(self.run_in(folder, "node", bundle).splitlines(), printed(example))
 
     @needs("esbuild")
-    def test_node_bundles_can_use_the_session_store_and_the_default_export(self):
+    def test_node_js_bundles_can_use_the_session_store_and_the_default_export(self):
         folder = self.with_library("more-bundles", {
             "store.js": "import { sessionStore } from 'ashlar/express-session'\n"
                         "sessionStore({ Store: class {} }, { table: 'playground' }).get('nobody', (why, found) => console.log(why?.name ?? found))",
@@ -327,13 +327,13 @@ class Packages(Project):
             self.assertEqual(self.run_in(folder, "node", name + ".mjs"), expected)
 
     @needs("typescript")
-    def test_node_library_compiles_in_a_new_typescript_project(self):
+    def test_the_node_js_library_compiles_in_a_new_typescript_project(self):
         folder = self.with_library("typescript", {"program.ts": AS_TSC_BEGINS})
         self.run_in(folder, TSC, "--init")
         self.run_in(folder, TSC, "--noEmit", "--skipLibCheck", "false", "--skipDefaultLibCheck")
 
     @needs("@opentelemetry/sdk-trace-node")
-    def test_node_with_opentelemetry_records_a_span_for_each_call(self):
+    def test_the_node_js_library_records_an_opentelemetry_span_for_each_call(self):
         example, = examples("node", "mjs")
         folder = self.with_library("traces", {"program.js": TRACED % example.replace("around:", "timeout: 30_000, around:")})
         os.symlink(os.path.join(MODULES, "@opentelemetry"), os.path.join(folder, "node_modules", "@opentelemetry"))
@@ -341,7 +341,7 @@ class Packages(Project):
                          ["Rejected", "get playground false false", "ashlar,get,playground,,", "put none true true", "ashlar,put,none,Rejected,11"])
 
     @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
-    def test_node_uses_a_response_that_arrived_while_its_event_loop_was_blocked(self):
+    def test_the_node_js_library_uses_a_response_that_arrived_while_its_event_loop_was_blocked(self):
         self.assertEqual(self.run_in(self.workspace.path, "node", "--input-type=module", "-e", BUSY_NODE), "3000000\n")
 
     def test_go_library_builds_and_passes_its_tests_and_the_readme_examples(self):
@@ -370,7 +370,7 @@ class Packages(Project):
         return folder
 
     @unittest.skipUnless(shutil.which("npm"), "there is no npm here: tools/setup npm installs it")
-    def test_node_library_can_be_installed_from_a_git_url(self):
+    def test_the_node_js_library_can_be_installed_from_a_git_url(self):
         clone, folder = self.clone(), self.project("node-by-git")
         with open(os.path.join(folder, "package.json"), "w", encoding="utf-8") as file:
             json.dump({"type": "module"}, file)

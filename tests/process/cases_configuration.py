@@ -8,7 +8,7 @@ from client import *  # noqa: F403
 from harness import ASHLARD, Workspace, clean_environment, plugin_directory
 
 
-class OneJudge(unittest.TestCase):
+class Validation(unittest.TestCase):
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
@@ -60,7 +60,7 @@ class OneJudge(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout), (0, b"ok\n"), done.stderr)
         daemon.start()
 
-    def test_an_empty_engine_directory_of_an_unmounted_disk_is_refused(self):
+    def test_a_node_refuses_to_start_if_its_engine_directory_is_empty_as_on_an_unmounted_disk(self):
         """If the node started with its metadata but without its data files, it would report stored keys as missing."""
         daemon = self.workspace.daemon().start()
         with Store(daemon.client_port) as store:

@@ -61,7 +61,7 @@ class Console(WholeCluster):
 
 
 class Routes(Console):
-    def test_figures_of_the_cluster_can_be_read_without_a_login_ticket(self):
+    def test_cluster_statistics_can_be_read_without_a_login_ticket(self):
         seen = self.healthy_overview()
         self.assertEqual((seen["cluster"], seen["node"]), ("play", "n1"))
         self.assertEqual(seen["may_lose"]["nodes"], 1)
@@ -159,7 +159,7 @@ class Browsed(Console):
         self.browser.expect("%r in %s" % (wanted, css), is_shown)
 
 
-class Looking(Browsed):
+class Browsing(Browsed):
     long = True
 
     def test_the_health_summary_comes_first_and_links_to_a_dead_node(self):
@@ -223,7 +223,7 @@ class Looking(Browsed):
         browser.click("form button")
         self.looked_up("The key was removed", ".lead")
 
-    def test_a_group_of_keys_can_be_listed_counted_and_removed(self):
+    def test_a_key_group_can_be_listed_counted_and_removed(self):
         create(self.cluster, "carts", "--group-by", "/")
         with self.cluster.store(0) as store:
             fill(store, "carts", ["bob/1", *("ann/%03d" % number for number in range(70))])
@@ -252,7 +252,7 @@ class Looking(Browsed):
         browser.until("Removed 70 keys.", "#list")
         self.assertEqual(listed(self.cli, "carts"), ["bob/1"])
 
-    def test_old_figures_are_marked_as_stale_until_the_node_responds_again(self):
+    def test_displayed_data_is_marked_as_stale_while_the_node_does_not_respond(self):
         browser = self.browser
         browser.open(self.site)
         browser.until("The cluster is healthy", "h1")
@@ -316,7 +316,7 @@ class Looking(Browsed):
         self.browser.wait("window.drawn")
         return self.browser.run("return window.drawn")
 
-    def test_sentences_on_the_pages_match_the_api_responses(self):
+    def test_the_text_of_the_pages_matches_the_api_responses(self):
         self.browser.open(self.site)
         overview = self.healthy_overview()
 
@@ -418,7 +418,7 @@ class Looking(Browsed):
         self.assertEqual(browser.run("return window.focused"), "b")
 
 
-class Changing(Browsed):
+class RingChanges(Browsed):
     def test_a_node_is_added_after_a_preview_of_the_plan(self):
         browser = self.browser
         newcomer = self.cluster.newcomer("n4", cluster__join="manual")
@@ -454,7 +454,7 @@ class Changing(Browsed):
 
 
 @unittest.skipUnless(is_installed(), "chromium-driver is not installed")
-class Visiting(unittest.TestCase):
+class PlaygroundPage(unittest.TestCase):
     """Tests `ashlar playground --open` as a first-time user experiences it."""
 
     long = True
@@ -482,7 +482,7 @@ class Visiting(unittest.TestCase):
             browser.until(nodes, "h1", 4 * PATIENCE_S)
         browser.until("0 writes", ".facts")
 
-    def test_a_node_is_killed_by_a_click_and_no_write_is_lost(self):
+    def test_killing_a_node_from_the_playground_page_loses_no_write(self):
         playing, browser, link = self.visit("--waiting", "0")
         browser.until("3 nodes serving", "h1")
         browser.wait("Number(document.querySelector('.facts b').innerText.replaceAll(',', '')) > 100")

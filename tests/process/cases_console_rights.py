@@ -76,7 +76,7 @@ class WithTickets(WithUsers):
 
 
 @unittest.skipUnless(is_installed(), "chromium-driver is not installed")
-class InABrowser(WithTickets):
+class PermissionsPage(WithTickets):
     long = True
 
     def browse(self, user):
@@ -101,7 +101,7 @@ class InABrowser(WithTickets):
                 self.browser.shot(os.path.join(SHOTS, "%s-with-users-%d.png" % (page, width)))
         self.browser.size(1400, 900)
 
-    def test_the_permissions_page_follows_a_cluster_from_open_to_restricted(self):
+    def test_the_permissions_page_updates_when_an_open_cluster_is_restricted(self):
         self.one_node("auditor", "report", "shop", "thief", **SLOW_HANDSHAKES)
         site = self.browse("auditor")
         browser = self.browser
@@ -139,7 +139,7 @@ class InABrowser(WithTickets):
         browser.until("None since", "#unnamed")
         self.assertEqual(browser.errors(), [])
 
-    def test_a_page_whose_user_was_revoked_explains_why_it_no_longer_updates(self):
+    def test_a_page_explains_why_it_stops_updating_after_its_users_certificate_is_revoked(self):
         self.one_node("ann", **SLOW_HANDSHAKES)
         site = self.browse("admin")
         self.browser.open(site + "#ticket=" + self.ticket_of("ann"))
@@ -162,7 +162,7 @@ class Tickets(WithTickets):
                     return answer.status, answer.read().decode()
             time.sleep(0.1)
 
-    def test_a_login_ticket_follows_the_permissions_of_its_user_until_the_certificate_is_revoked(self):
+    def test_a_login_ticket_has_the_current_permissions_of_its_user_until_the_certificate_is_revoked(self):
         self.one_node("auditor", "ann", **SLOW_HANDSHAKES)
         for line in ("cluster grant admin admin", "cluster grant auditor status", "cluster grant ann status", "put cup tea",
                      "cluster alter --restricted --tables-restricted"):

@@ -68,7 +68,7 @@ class Image(unittest.TestCase):
         self.assertEqual((done.returncode, done.stderr), (0, ""), command)
         return done.stdout
 
-    def test_a_node_serves_stops_and_keeps_its_data(self):
+    def test_a_container_serves_requests_stops_cleanly_and_keeps_its_data(self):
         node = self.container().start().wait_ready()
         self.assertEqual(self.ok(node, "cat", "/proc/1/comm"), "ashlard\n", "it hears the signals itself")
         self.assertEqual(self.ok(node, "stat", "-c", "%U %u", "/proc/1").split(), ["ashlar", "999"])

@@ -84,7 +84,7 @@ class Addresses(unittest.TestCase):
         self.assertRegex(self.run_in("ashlar", "config", "show").stdout, r"memtable_bytes +8 ?MiB ")
         self.assertNotIn("the settings may use", self.log())
 
-    def test_no_port_is_exposed_that_the_configuration_keeps_on_loopback(self):
+    def test_a_port_that_is_configured_for_loopback_is_not_exposed(self):
         for listen, ports in (("{admin: '127.0.0.1:7312'}", {7311, 7315}), ("{clients: '0.0.0.0:7311', insecure_without_tls: yes-i-know}", {7311})):
             with self.subTest(listen):
                 self.start({CONFIG: "listen: %s\n" % listen})

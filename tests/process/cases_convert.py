@@ -11,7 +11,7 @@ import unittest
 from cases_disk import fill_up, mount
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
-from conversion import OTHER, ThereAndBack, convert, fill, plugins_with, start_conversion
+from conversion import OTHER, RoundTripConversion, convert, fill, plugins_with, start_conversion
 from harness import ASHLARD, UNHURRIED, Cli, Workspace, wait_until
 from traffic import ALL, ONE_OWNER, lost
 
@@ -130,7 +130,7 @@ class StoppedNode(unittest.TestCase):
         self.assert_serves("lsm")
 
     @unittest.skipIf(os.geteuid() != 0, "changing the user needs root")
-    def test_root_converts_as_the_owner_of_the_data_and_other_users_are_refused(self):
+    def test_a_conversion_started_by_root_runs_as_the_data_owner_and_other_users_are_refused(self):
         self.store_keys()
         owner = pwd.getpwnam("nobody")
         os.chmod(self.workspace.path, 0o755)
@@ -167,5 +167,5 @@ class FromMemory(unittest.TestCase):
             wait_until("equal replicas", lambda: Cli(cluster.daemons[1])("verify").returncode == 0)
 
 
-class Rolling(ThereAndBack, unittest.TestCase):
+class Rolling(RoundTripConversion, unittest.TestCase):
     engine, module, keys = "other", OTHER, 500

@@ -134,7 +134,7 @@ class Composition(WithProgram):
         self.ask("put", key="a", value="tea", ttl_s=-1, fails="rejected")
         self.ask("increment", table="seats", key="a", ttl_s=-1, fails="rejected")
 
-    def test_an_increment_says_when_its_key_expires(self):
+    def test_an_increment_returns_the_remaining_ttl_of_its_key(self):
         self.assertEqual(self.ask("try_increment", table="seats", key="hits"), {"applied": True, "value": 1, "expires_in_ms": None})
         command = Cli(self.node).json
         self.assertNotIn("expires_in_ms", command("update", "hits", "-t", "seats", "--increment", "1")[1])

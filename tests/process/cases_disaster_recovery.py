@@ -163,7 +163,7 @@ class TwoSites(unittest.TestCase):
             ok(cli, *line.split(), "-t", table)
 
 
-class Chain(TwoSites):
+class ChainedMirrors(TwoSites):
     def test_a_mirror_of_a_mirror_reports_the_recovery_point_of_the_whole_chain(self):
         self.start()
         ok(self.source, "table", "create", "a", "--changes", "1h")
@@ -227,7 +227,7 @@ class Failback(TwoSites):
         self.assertEqual({key: ok(self.target, "get", key, "-t", "t") for key in exported(self.target, "t")},
                          {"again": "2", "both": "3", "copied": "3", "paid": "2"})
 
-    def test_force_does_not_overwrite_unmirrored_writes_of_an_old_source_that_was_not_demoted(self):
+    def test_a_forced_failback_keeps_the_unmirrored_writes_of_a_source_that_was_never_demoted(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         self.run_all(self.source, "t", "put paid 1", "put gone 1")
@@ -306,7 +306,7 @@ class LostData(TwoSites):
                 self.assertEqual((exported(self.source, table), exported(self.target, table)), (kept, kept))
                 self.mirror(table)
 
-    def test_copy_back_restores_sets_and_maps_and_merges_diverged_ones_only_on_a_second_run(self):
+    def test_copy_back_restores_lost_crdts_and_needs_a_second_run_to_merge_diverged_crdts(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "crdt")
         keys = ("set", "added", "removed", "map", "grown")
@@ -381,7 +381,7 @@ class LostData(TwoSites):
         self.assertRegex(again, "More is at stake .* no trace of 2")
         self.mirror("t", "--accept-loss", stop_id(again))
 
-    def test_a_rollback_that_undoes_a_removal_or_revives_a_tombstone_stops_the_mirror(self):
+    def test_the_mirror_stops_if_a_rollback_of_the_source_undoes_a_removal_or_revives_a_tombstone(self):
         self.start()
         resolvers = ("dotted_version_vector", "last_write_wins", "serial")
         for table in ("revived", *resolvers):
@@ -402,7 +402,7 @@ class LostData(TwoSites):
                 self.mirror(table, "--copy-back")
                 self.assertEqual((exported(self.source, table), exported(self.target, table)), (kept, kept))
 
-    def test_a_target_that_is_rolled_back_between_two_progress_records_gets_the_writes_again(self):
+    def test_a_running_mirror_resends_the_writes_that_a_rolled_back_target_has_lost(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         mirror = Background(self, self.source, "follow", "t", *into(self.west, Cable(self, self.west).endpoint), "--lease", "1h")

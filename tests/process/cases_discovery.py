@@ -28,12 +28,12 @@ class Discovery(WholeCluster):
         self.assertEqual({node["name"]: node["admin_address"] for node in status["nodes"]},
                          {daemon.name: daemon.admin_endpoint for daemon in self.cluster.daemons})
 
-    def test_repair_and_verify_run_on_all_nodes_unless_told_otherwise(self):
+    def test_repair_and_verify_run_on_all_nodes_by_default(self):
         for verb in "repair", "verify":
             self.assertEqual(self.names(verb, at=2), ALL_NAMES)
             self.assertEqual(self.names(verb, "--no-discover", at=2), ["n3"])
 
-    def test_scrub_and_job_run_on_all_nodes_only_on_request(self):
+    def test_the_scrub_and_job_commands_run_on_all_nodes_only_on_request(self):
         self.assertEqual(self.names("scrub"), ["n1"])
         self.assertEqual(self.names("scrub", "--discover"), ALL_NAMES)
         cli = Cli(self.cluster.daemons[0])

@@ -44,7 +44,7 @@ class Doctor(unittest.TestCase):
         daemon.write_config()
         self.assertIn("does not have that address", self.checks(daemon)["port 7311"]["measured"])
 
-    def test_the_ports_of_the_running_node_are_not_conflicts(self):
+    def test_ports_that_the_running_node_uses_are_not_reported_as_conflicts(self):
         daemon = self.workspace.daemon()
         daemon.write_config()
         with socket.create_server(("127.0.0.1", 0)) as free:
@@ -59,7 +59,7 @@ class Doctor(unittest.TestCase):
         self.assertRegex(found["syncs"]["measured"], r"^median \d+ us, slowest \d+ us, over \d+ syncs in " + daemon.data)
         self.assertEqual(names(), before)
 
-    def test_an_expiring_certificate_is_reported_and_a_tls_node_is_queried_with_its_own_certificate(self):
+    def test_doctor_reports_an_expiring_certificate_and_connects_with_the_nodes_certificate(self):
         authority = Authority(self.workspace.file("keys"))
         with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
             ports = ["127.0.0.1:%d" % free.getsockname()[1] for free in (one, other)]
@@ -150,7 +150,7 @@ class Doctor(unittest.TestCase):
         self.assertIn("To fix: correct the reported errors", done.stdout.decode())
 
 
-class OfAService(unittest.TestCase):
+class SystemdService(unittest.TestCase):
     """Tests problems that stop the systemd service although root could start the node, and that the suggested remedies work."""
     long = True
 
@@ -192,7 +192,7 @@ class OfAService(unittest.TestCase):
     def starts(self):
         return self.machine("systemctl", "restart", "ashlard").returncode == 0
 
-    def test_a_service_is_reported_as_running_or_failed_and_a_failure_comes_first(self):
+    def test_the_state_of_the_service_is_reported_and_a_failed_service_is_the_first_finding(self):
         self.assertIn("stopped", self.checks()["service"]["measured"])
         self.assertTrue(self.starts())
         found = self.checks()
@@ -207,7 +207,7 @@ class OfAService(unittest.TestCase):
         self.assertIn("failed: cannot start: ", found["service"]["measured"])
         self.assertIn("7312", found["service"]["measured"])
 
-    def test_its_suggested_remedies_give_the_service_access_to_the_data_directory(self):
+    def test_the_suggested_remedies_give_the_service_access_to_the_data_directory(self):
         for data in ("/data/ashlar", "/home/data/ashlar"):
             with self.subTest(data):
                 self.place(data)

@@ -98,7 +98,7 @@ class Refusals(ChangingCluster):
                 with self.assertRaisesRegex(Exception, "partitions"):
                     operator.change_ring(admin.ChangeRingRequest(action="plan", **request))
 
-    def test_other_partitioners_refuse_doubling(self):
+    def test_doubling_is_refused_unless_the_partitioner_is_equal_partitions(self):
         for partitioner in "hash_ring", "ordered":
             daemon = self.workspace.daemon(partitioner, partitioner__use=partitioner).start()
             self.assertIn(b"equal_partitions", Cli(daemon)("cluster", "plan", "--partitions", "4096").stderr)

@@ -211,15 +211,15 @@ class Elastic(ChangingCluster):
 
 
 @unittest.skipIf(SANITIZER != "none", "it takes the same ways as Elastic")
-class ByItself(ChangingCluster):
-    def test_a_node_with_join_auto_joins_without_an_operator(self):
+class AutomaticJoin(ChangingCluster):
+    def test_a_node_configured_to_join_automatically_needs_no_operator(self):
         newcomer = self.cluster.newcomer("n4", cluster__join="auto", node__rack="r4", **self.settings).start()
         wait_until("n4 is a member", lambda: "n4" in self.members())
         self.wait_moved("it has its share")
         with Operator(newcomer.admin_port) as operator:
             self.assertIn("n4", {share.name for share in operator.ownership(admin.OwnershipRequest()).shares})
 
-    def test_join_auto_without_tls_is_refused_beyond_loopback(self):
+    def test_automatic_joining_without_tls_is_allowed_only_on_loopback(self):
         told = subprocess.run([daemon_of(BUILD), "--check-config", "/dev/null", "--set", "cluster.join=auto", "--set", "cluster.seeds=10.0.0.1:7314",
                                "--set", "listen.peers=10.0.0.2:7313", "--set", "listen.background=10.0.0.2:7314",
                                "--set", "listen.insecure_without_tls=yes-i-know"], capture_output=True, timeout=PATIENCE_S, env=clean_environment(), check=False)
@@ -252,7 +252,7 @@ class Datacentres(ChangingCluster):
 
 
 @unittest.skipIf(SANITIZER != "none", "it takes the same ways as Elastic")
-class Alone(ChangingCluster):
+class SingleNodeGrowth(ChangingCluster):
     """Tests that a single-node cluster can grow."""
 
     nodes = 1
@@ -283,7 +283,7 @@ if __name__ == "__main__":
     unittest.main()
 
 
-class Described(unittest.TestCase):
+class SimulatedClusters(unittest.TestCase):
     """Tests `ashlar cluster simulate` with hypothetical clusters."""
 
     def simulate(self, *words, code=0):
@@ -292,14 +292,14 @@ class Described(unittest.TestCase):
         self.assertEqual(told.returncode, code, told.stderr.decode() + told.stdout.decode())
         return json.loads(told.stdout) if code == 0 else told.stderr.decode()
 
-    def test_losing_a_rack_in_one_of_three_data_centres_refuses_no_requests(self):
+    def test_the_simulated_loss_of_a_rack_in_one_of_three_data_centres_fails_no_requests(self):
         found = self.simulate("--nodes", "300", "--dcs", "3", "--racks", "8", "--lose", "rack")
         self.assertGreaterEqual(found["partitions"], 300 * 32)
         self.assertEqual((found["reads_refused_ppm"], found["writes_refused_ppm"]), (0, 0))
         self.assertGreaterEqual(found["survives_racks"], 1)
         self.assertLess(found["busiest_over_mean_milli"], 1200)
 
-    def test_the_cost_of_a_failure_is_reported_as_a_fraction_of_the_keys(self):
+    def test_a_simulated_failure_reports_the_fraction_of_keys_that_it_affects(self):
         one_rack = self.simulate("--nodes", "4", "--lose", "rack")
         self.assertEqual(one_rack["writes_refused_ppm"], 1_000_000)
         none = self.simulate("--nodes", "4", "--lose", "node")

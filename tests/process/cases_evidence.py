@@ -75,7 +75,7 @@ class HungDisk(WithWorkspace):
         self.wait_healthy(cluster.daemons[0])
 
 
-class OneNodeInTrouble(WithWorkspace):
+class StatusWarnings(WithWorkspace):
     def test_an_audit_pipe_that_nobody_reads_causes_a_status_warning(self):
         pipe = self.workspace.file("audit")
         os.mkfifo(pipe)
@@ -133,7 +133,7 @@ class LostDataCentre(WithWorkspace):
         self.wait_healthy(cluster.daemons[0])
 
 
-class LeftNode(WithWorkspace):
+class DecommissionedNode(WithWorkspace):
     def test_the_slow_command_includes_a_node_that_has_left_the_ring_but_still_runs(self):
         cluster = Cluster(self.workspace, 4, partitioner__equal_partitions__partitions="16").start()
         self.apply(cluster, "cluster", "plan", "--leave", "n4")
@@ -141,7 +141,7 @@ class LeftNode(WithWorkspace):
 
 
 class MissedWrites(WithWorkspace):
-    def test_partitions_with_missed_writes_stay_marked_after_a_doubling_and_a_restart(self):
+    def test_the_count_of_partitions_with_missed_writes_survives_a_partition_doubling_and_a_restart(self):
         cluster = Cluster(self.workspace, 3, limits__hint_bytes="1 MiB", partitioner__equal_partitions__partitions="16", **QUICK).start()
         self.lose(cluster, 2)
         with cluster.store(0) as store:

@@ -30,7 +30,7 @@ def told(export):
     return [settings, *sorted(entries)]
 
 
-class Backup(unittest.TestCase):
+class RoundTrip(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.workspace = Workspace()
@@ -74,7 +74,7 @@ class Backup(unittest.TestCase):
                 if resolver != "last_write_wins":
                     self.assertEqual(there.count(b'"dot"'), 4)
 
-    def test_values_that_are_crdts_still_merge_after_an_import(self):
+    def test_imported_crdts_still_merge(self):
         self.ok(self.cli, "table", "create", "merging", "--resolver", "crdt", "--ttl", "0")
         steps = {"hits": ["--increment", "42"], "register": ["--assign", "42"], "zero": ["--increment", "0"],
                  "list": ["--assign", '["a"]'], "low": ["--increment", str(-2 ** 63 + 1)],
@@ -129,7 +129,7 @@ class Backup(unittest.TestCase):
         _, answer = self.other.json("get", "k")
         self.assertNotIn("expires_us", answer["values"][0])
 
-    def test_a_table_without_crdts_imports_crdts_as_plain_text(self):
+    def test_crdts_imported_into_an_ordinary_table_become_plain_text(self):
         self.ok(self.cli, "table", "create", "counting", "--resolver", "crdt")
         self.ok(self.cli, "update", "n", "-t", "counting", "--increment", "7")
         file = self.workspace.file("counting.jsonl")
@@ -137,7 +137,7 @@ class Backup(unittest.TestCase):
         self.assertIn(b"stored as plain text", self.ok(self.other, "import", file))
         self.assertEqual(self.ok(self.other, "get", "n"), b"7")
 
-    def test_without_the_admin_port_an_import_finds_out_whether_the_table_has_crdts(self):
+    def test_an_import_detects_a_crdt_table_without_access_to_the_admin_port(self):
         self.ok(self.cli, "table", "create", "probed", "--resolver", "crdt")
         self.ok(self.cli, "table", "create", "probed-plain")
         cli = Cli(endpoints=self.daemon.endpoint, admin=self.other_daemon.admin_endpoint)
@@ -147,7 +147,7 @@ class Backup(unittest.TestCase):
         self.assertEqual(self.ok(cli, "get", "n", "-t", "probed"), b"8")
         self.assertIn(b"stored as plain text", self.ok(cli, "import", file, "-t", "probed-plain"))
 
-    def test_without_the_admin_port_the_entries_are_still_exported(self):
+    def test_an_export_works_without_access_to_the_admin_port(self):
         cli = Cli(endpoints=self.daemon.endpoint, admin=self.other_daemon.admin_endpoint)
         self.ok(self.cli, "put", "k", "v")
         done = cli("export")

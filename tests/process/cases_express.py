@@ -89,7 +89,7 @@ class Express(ExpressApp, unittest.TestCase):
         self.assertEqual(self.after("add=message", "add=cart", "meanwhile=remove%3Dcart&login=copy&add=user"), "message,user")
         self.assertEqual(self.after("add=message", "add=name", "meanwhile=add%3Dcart&remove=message&login=copy"), "cart,name")
 
-    def test_a_login_that_starts_afresh_inherits_no_keys_from_the_old_session(self):
+    def test_a_login_that_does_not_copy_the_old_session_inherits_none_of_its_keys(self):
         self.assertEqual(self.after("add=message", "meanwhile=add%3Dcart&login=fresh&add=user"), "user")
         self.assertEqual(self.after("add=user", "meanwhile=add%3Dcart&remove=user&login=fresh"), "")
 
@@ -100,12 +100,12 @@ class Express(ExpressApp, unittest.TestCase):
     def test_an_emptied_session_keeps_keys_that_other_requests_add_concurrently(self):
         self.assertEqual(self.after("add=message", "meanwhile=remove%3Dmessage&meanwhile=add%3Dtheme&add=cart"), "cart,theme")
 
-    def test_a_copy_at_login_does_not_revive_a_session_that_ended_concurrently(self):
+    def test_copying_the_session_at_login_does_not_revive_a_session_that_ended_concurrently(self):
         for logout in ("logout%3D1", "login%3Dfresh", "login%3Dfresh%26add%3Dother", "login%3Dcopy&meanwhile=logout%3D1"):
             self.assertEqual(self.after("add=user", "meanwhile=%s&login=copy&add=note" % logout), "note", logout)
         self.assertEqual(self.after("add=user", "meanwhile=logout%3D1&login=copy&login=copy&add=note"), "note")
 
-    def test_a_copy_at_login_does_not_restore_a_user_who_was_removed_concurrently(self):
+    def test_copying_the_session_at_login_does_not_restore_a_user_who_was_removed_concurrently(self):
         self.assertEqual(self.after("add=user", "add=cart", "meanwhile=remove%3Duser&login=part&add=note"), "note")
         self.assertEqual(self.after("add=cart", "login=copy&passport=in", "meanwhile=login%3Dcopy%26passport%3Dout&login=copy"), "cart")
 
@@ -118,7 +118,7 @@ class Express(ExpressApp, unittest.TestCase):
     def test_the_old_session_id_gives_no_access_to_the_session_after_a_login(self):
         self.assertEqual(self.after("add=cart", "meanwhile=login%3Dcopy%26add%3Duser&login=copy"), "cart")
 
-    def test_a_login_that_stores_too_much_fails_but_keeps_the_copied_session(self):
+    def test_a_login_that_exceeds_the_size_limit_fails_but_keeps_the_copied_session(self):
         ann = {}
         self.assertEqual([self.ask(ann, "/shop?" + one) for one in ("add=cart", "login=copy&add=user&large=1", "")], ["cart", "Rejected", "cart"])
 

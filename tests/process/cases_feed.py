@@ -58,7 +58,7 @@ class Watch(OneNode):
         self.assertEqual(watch.ended()[0], 5)
         self.assertEqual(watch.lines(), ["present\tann/1\tv", "present\tann/2\tv", "absent\tann/1"])
 
-    def test_it_exits_when_its_output_pipe_closes_or_no_node_is_reachable(self):
+    def test_a_watch_exits_when_its_output_pipe_closes_or_no_node_is_reachable(self):
         done = subprocess.run(["sh", "-c", '"$0" watch idle | head -1', self.cli.program], env=self.cli.environment, capture_output=True, timeout=PATIENCE_S)
         self.assertEqual((done.stdout, done.stderr), (b"absent\tidle\n", b""))
         self.assertEqual(self.cli("watch", "idle", "-e", "127.0.0.1:%d" % closed_port()).returncode, 3)
@@ -83,7 +83,7 @@ class Follow(OneNode):
         ok(self.cli, "put", "eve", "tea", "-t", "carts")
         self.assertEqual(caught_up(self.cli, "carts", "--position", late, "--from-now"), [{"key": "eve", "value": "tea", "expires": "never"}])
 
-    def test_the_feed_ends_when_it_is_disabled_and_catches_up_when_it_is_enabled_again(self):
+    def test_a_follower_exits_when_the_feed_is_disabled_and_catches_up_once_it_is_enabled_again(self):
         position = self.workspace.file("switched.position")
         ok(self.cli, "table", "create", "switched")
         fill(self.cli, "switched", ["a", "b"])
@@ -176,7 +176,7 @@ class Follow(OneNode):
                                timeout=PATIENCE_S)
         self.assertEqual(content(path), b'{"key":"a","val\n' + 2 * b'{"snapshot":"begin"}\n{"snapshot":"end"}\n')
 
-    def test_one_follower_locks_its_position_file_and_a_recreated_table_rejects_that_file(self):
+    def test_a_position_file_is_locked_while_in_use_and_is_invalid_after_the_table_is_recreated(self):
         position = self.table("twice", ["a"])
         follower = Background(self, self.cli, "follow", "twice", "--position", position)
         follower.wait_for("a position", lambda: os.path.exists(position))
@@ -188,7 +188,7 @@ class Follow(OneNode):
         done = self.cli("follow", "twice", "--position", position)
         self.assertEqual((done.returncode, done.stdout), (6, b""))
 
-    def test_shares_of_a_feed_cover_all_keys_and_can_be_split_without_a_new_snapshot(self):
+    def test_followers_that_share_a_feed_cover_all_keys_and_can_split_their_parts_without_a_new_snapshot(self):
         def keys_of(share, name):
             lines = caught_up(self.cli, "shared", "--share", share, "--position", self.workspace.file(name))
             return list(replayed(lines)), BEGIN in lines
@@ -312,7 +312,7 @@ class Failures(WholeCluster):
         wait_until("the follower to hold the table", lambda: replayed(line for one in followers for line in one.documents()) == exported(cli, "t"))
         self.assertEqual(followers[-1].stop()[0], 143)
 
-    def test_a_serial_table_feed_shows_no_write_that_lacks_a_majority(self):
+    def test_the_feed_of_a_serial_table_delivers_no_uncommitted_write(self):
         cli, keys = cli_of(self.cluster.daemons[0]), ["seat-%d" % number for number in range(24)]
         ok(cli, "table", "create", "seats", "--resolver", "serial", "--changes", "1h")
         self.cluster.wait_table("seats")

@@ -59,7 +59,7 @@ class Groups(WholeCluster):
         with self.cluster.store(0) as store:
             fill(store, name, ["ann", "anna/2026-12-01", "bob/2026-12-01", *DAYS])
 
-    def test_a_group_is_listed_counted_and_removed(self):
+    def test_a_key_group_can_be_listed_counted_and_removed(self):
         self.shop("listed")
         self.assertEqual(listed(self.cli, "listed", "--prefix", "ann/"), DAYS)
         self.assertEqual(listed(self.cli, "listed", "--prefix", "ann/2026-12", "--reverse"), DAYS[:0:-1])
@@ -78,7 +78,7 @@ class Groups(WholeCluster):
         self.assertEqual(self.cli("remove", "-t", "listed", "--prefix", "bo", "--yes").stdout, b"removed 1 key\n")
         self.assertEqual(sorted(listed(self.cli, "listed")), ["ann", "anna/2026-12-01"])
 
-    def test_both_thrift_protocols_list_a_group_alike_and_the_ring_names_the_separator(self):
+    def test_both_thrift_protocols_return_the_same_key_group_and_the_ring_reports_its_separator(self):
         create(self.cluster, "binary", "--group-by", "0x00")
         with self.cluster.store(0) as store, self.cluster.store(1, protocol="compact") as compact:
             fill(store, "binary", ["ann\0a", "ann\0b", "ann\0c", "ann\1a"])
@@ -90,7 +90,7 @@ class Groups(WholeCluster):
             self.assertIn(RingTable(name="binary", group_by=b"\0"), store.ring(RingRequest()).tables)
             self.assertNotIn("default", [table.name for table in store.ring(RingRequest()).tables])
 
-    def test_the_separator_is_one_byte_and_cannot_be_changed(self):
+    def test_the_key_group_separator_must_be_one_byte_and_cannot_be_changed(self):
         self.assertIn(b"a single byte", self.cli("table", "create", "odd", "--group-by", "::").stderr)
         self.shop("fixed", "0x2f")
         self.assertEqual(self.cli.json("table", "describe", "fixed")[1]["group_by"], "/")
@@ -185,7 +185,7 @@ class GroupWithoutReplicas(unittest.TestCase):
 
 
 class RepairInAGroup(unittest.TestCase):
-    def test_repairing_one_missed_write_in_a_group_of_twenty_thousand_moves_few_bytes(self):
+    def test_repairing_one_missed_write_in_a_group_of_twenty_thousand_keys_transfers_few_bytes(self):
         with Workspace() as workspace:
             # With these sync settings, acknowledged writes stay in memory, so a node loses them when it is killed.
             cluster = Cluster(workspace, 3, repair__convergence_target="400 d", sync__mode="never", sync__write_interval="1 h").start()
@@ -196,7 +196,7 @@ class RepairInAGroup(unittest.TestCase):
             self.assertTrue(0 < moved <= 64_000, moved)
 
 
-class KeysInOrder(unittest.TestCase):
+class OrderedPartitioner(unittest.TestCase):
     def test_with_the_ordered_partitioner_a_scan_reads_only_its_prefix_and_groups_are_refused(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 3, partitioner__use="ordered", **QUICK).start()

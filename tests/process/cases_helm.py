@@ -116,7 +116,7 @@ class Rendering(unittest.TestCase):
         self.assertEqual(len(variables), len(objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0]["env"]))
         self.assertEqual([variables["ASHLAR_" + name] for name in ("NODE_NAME", "LOG_LEVEL", "LOG_FILE")], ["ashlar-0", "warn", "$(POD)$$"])
 
-    def test_the_default_service_account_is_set_explicitly_so_that_it_replaces_an_earlier_one(self):
+    def test_pods_name_the_default_service_account_explicitly_so_that_an_upgrade_can_switch_back_to_it(self):
         objects = chart.render(backup=BACKUP)
         for pod in objects["StatefulSet"]["spec"]["template"], objects["CronJob"]["spec"]["jobTemplate"]["spec"]["template"]:
             self.assertEqual((pod["spec"]["serviceAccountName"], pod["spec"]["serviceAccount"]), ("default", "default"))
@@ -306,7 +306,7 @@ class Pods(unittest.TestCase):
         self.assertEqual(job.process.wait(PATIENCE_S), 1)
         self.assertIn("the release has changed since this job began", job.log())
 
-    def test_a_second_pod_joins_a_single_replica_instead_of_forming_its_own_ring(self):
+    def test_a_pod_added_to_a_single_node_release_joins_instead_of_forming_its_own_ring(self):
         self.install(replicas=1)
         self.start()
         self.names.append("ashlar-1")
@@ -314,7 +314,7 @@ class Pods(unittest.TestCase):
         self.launch(1)
         wait_until("the new pod to join", lambda: self.members() == self.names)
 
-    def test_a_single_pod_serves_and_a_second_one_joins_without_restarting_it(self):
+    def test_scaling_from_one_pod_to_two_does_not_restart_the_first_pod(self):
         self.install(replicas=1)
         self.start()
         self.ok(0, "ashlar", "put", "key", "value")

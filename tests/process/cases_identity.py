@@ -86,7 +86,7 @@ class OlderCopy(unittest.TestCase):
         self.assertIn("outdated copy", said)
         self.assertIn("empty data directory", said)
 
-    def test_a_copy_that_lacks_a_single_write_is_refused_as_outdated(self):
+    def test_a_copy_of_a_data_directory_that_lacks_one_write_is_refused_as_outdated(self):
         before = keys_of(b"before", 50)
         put(self.cluster, 2, before)
         self.back_up()
@@ -105,7 +105,7 @@ class OlderCopy(unittest.TestCase):
         with self.cluster.store(2) as store:
             self.assertEqual(lost(store, [*before, b"one more"], ALL)[:5], [])
 
-    def test_a_copy_of_a_running_node_is_outdated_once_the_node_has_restarted(self):
+    def test_a_data_directory_copied_from_a_running_node_is_refused_after_that_node_has_restarted(self):
         copy_of_running(self.cluster, 2, self.backup)
         self.cluster.kill(2)
         self.cluster.restart(2)
@@ -143,7 +143,7 @@ class OlderCopy(unittest.TestCase):
                       for key in keys]
         self.assertEqual(values, [{value_of(key)} | ({b"beside"} if number % 2 == 0 else set()) for number, key in enumerate(keys)])
 
-    def test_a_copy_that_started_while_its_peers_were_down_stops_serving_when_they_return(self):
+    def test_a_node_started_from_an_outdated_copy_while_its_peers_are_down_stops_serving_when_they_return(self):
         self.back_up()
         self.cluster.restart(2)
         self.cluster.wait_settled()
@@ -162,7 +162,7 @@ class OlderCopy(unittest.TestCase):
         self.cluster.terminate(2)
         self.refused()
 
-    def test_an_old_copy_that_starts_first_after_an_outage_stops_serving_until_the_operator_accepts_it(self):
+    def test_an_outdated_node_that_starts_first_after_an_outage_stops_serving_until_the_operator_accepts_its_data(self):
         put(self.cluster, 2, [b"key"])
         self.back_up()
         backdate(self.backup, 3600)
@@ -185,7 +185,7 @@ class OlderCopy(unittest.TestCase):
         with self.cluster.store(2) as store:
             self.assertEqual(lost(store, [b"key"], ALL), [])
 
-    def test_a_copy_started_under_another_node_name_is_refused(self):
+    def test_a_copied_data_directory_is_refused_under_another_node_name(self):
         self.back_up()
         other = self.cluster.newcomer("n4", cluster__initial_size=3)
         shutil.copytree(self.backup, other.data)
@@ -218,7 +218,7 @@ class OlderCopy(unittest.TestCase):
                 found = make_sure(store.get, GetRequest(table="default", key=key, options=ALL))
                 self.assertEqual({one.value for one in found.values}, {b"tea", b"milk", b"sugar"})
 
-    def test_an_up_to_date_copy_is_accepted(self):
+    def test_an_up_to_date_copy_of_a_data_directory_is_accepted(self):
         put(self.cluster, 2, keys_of(b"first", 50))
         self.back_up()
         self.restore()
@@ -276,7 +276,7 @@ class SeveralOlderCopies(unittest.TestCase):
         self.assertEqual([pair for pair in zip(read, right) if pair[0] not in (None, pair[1])][:5], [])
         return read == right
 
-    def test_copies_that_start_with_the_third_node_serve_no_stale_reads_before_they_are_repaired(self):
+    def test_two_outdated_nodes_that_start_with_an_up_to_date_node_serve_no_stale_reads(self):
         self.launch(0, 1, 2)
         for number in (0, 1):  # The message is logged during startup, or a moment later if the third node started slowly.
             self.daemons[number].wait_told("outdated copy")
@@ -284,7 +284,7 @@ class SeveralOlderCopies(unittest.TestCase):
         wait_until("all that was written", self.all_is_read)
         wait_until("nothing to tell", lambda: not any(status.problem or status.warnings for status in self.cluster.statuses()))
 
-    def test_copies_that_start_before_the_third_node_learn_from_it_that_they_are_outdated(self):
+    def test_two_outdated_nodes_that_start_first_detect_their_state_when_an_up_to_date_node_returns(self):
         self.launch(0, 1)
         put(self.cluster, 0, [b"meanwhile"])
         self.launch(2)
@@ -328,7 +328,7 @@ class Clone(unittest.TestCase):
         with cluster.store(0) as store:
             self.assertEqual(lost(store, traffic.acknowledged, ALL)[:5], [])
 
-    def test_a_clone_serves_nothing_and_both_processes_report_both_addresses(self):
+    def test_a_clone_serves_no_requests_and_both_processes_report_the_conflicting_addresses(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 3, **UNHURRIED).start()
             cluster.terminate(2)
@@ -364,7 +364,7 @@ class Clone(unittest.TestCase):
             self.assert_clone_is_harmless(cluster, self.clone_of(cluster, backup))
 
 
-class Gone(unittest.TestCase):
+class FormerNodes(unittest.TestCase):
     def test_a_node_that_never_joined_and_the_old_id_of_a_replaced_node_disappear_from_the_status(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 3, **SETTINGS).start()
@@ -397,7 +397,7 @@ class ClockSetBack(unittest.TestCase):
             self.assertGreater(written, then * 1e6 - 1)
 
 
-class WhichCluster(unittest.TestCase):
+class ClusterId(unittest.TestCase):
     def test_the_cluster_id_is_the_same_on_all_nodes_survives_restarts_and_differs_between_clusters(self):
         with Workspace() as workspace:
             cluster = Cluster(workspace, 2).start()

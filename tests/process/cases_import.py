@@ -21,7 +21,7 @@ def lines(count):
     return "".join('{"key":"k%06d","value":"value of %d"}\n' % (i, i) for i in range(count))
 
 
-class GoingOn(unittest.TestCase):
+class Resuming(unittest.TestCase):
     """Tests resuming an interrupted import. A progress file applies to only one input file, one cluster and one table."""
 
     count = 3000
@@ -56,7 +56,7 @@ class GoingOn(unittest.TestCase):
         self.assertGreater(json.loads(out)["stored"], 0)
         return pipe
 
-    def test_a_table_that_was_recreated_is_imported_from_the_start(self):
+    def test_an_import_starts_from_the_beginning_if_its_table_was_recreated(self):
         for table, cli in (("anew", Cli(self.daemon)), ("anew-blind", Cli(endpoints=self.daemon.endpoint))):
             with self.subTest(table):
                 operator = Cli(self.daemon)
@@ -71,7 +71,7 @@ class GoingOn(unittest.TestCase):
                 self.assertEqual((code, report["stored"], report["records_of_earlier_runs"]), (0, self.count, 0))
                 self.assertEqual(self.keys(self.daemon, table), self.count)
 
-    def test_another_cluster_ignores_the_progress_file_and_gets_every_record(self):
+    def test_an_import_into_another_cluster_ignores_the_progress_file_and_stores_every_record(self):
         file = self.interrupted("default", Cli(self.daemon))
         code, report = Cli(self.other).json("import", file, "--format", "json")
         self.assertEqual((code, report["stored"]), (0, self.count))
@@ -96,7 +96,7 @@ class GoingOn(unittest.TestCase):
         caught = int(text.split("SigCgt:")[1].split()[0], 16)
         return caught >> (signal.SIGINT - 1) & 1 and "\nState:\tS" in text
 
-    def test_only_a_progress_file_is_ever_overwritten_by_the_state_option(self):
+    def test_the_state_option_refuses_to_overwrite_a_file_that_is_not_a_progress_file(self):
         file = self.workspace.file("few.jsonl", lines(3))
         letter = self.workspace.file("letter", "dear reader")
         done = Cli(self.daemon)("import", file, "--state", letter)
@@ -108,7 +108,7 @@ class GoingOn(unittest.TestCase):
         self.assertTrue(os.path.exists("/dev/null"))
 
 
-class OtherEndpoints(unittest.TestCase):
+class Failover(unittest.TestCase):
     def test_the_records_sent_to_a_lost_node_go_to_the_next_endpoint(self):
         """The first node fails in three ways: it drops the connection, stops responding, or refuses requests because it is shutting
         down."""
@@ -143,7 +143,7 @@ class OtherEndpoints(unittest.TestCase):
                 self.assertEqual(len(ids[0]), 16)
 
 
-class OverASlowLine(OneNode):
+class SlowNetwork(OneNode):
     def test_an_import_finishes_although_a_full_batch_would_time_out(self):
         """At 0.4 Mbit/s, a full batch would take twice as long as the client waits for a response (5 s plus 2 s)."""
         file = self.workspace.file("slow.jsonl", "".join('{"key":"k%d","value":"%s"}\n' % (i, "x" * 8000) for i in range(100)))
@@ -251,7 +251,7 @@ class Files(OneNode):
                 self.assertEqual(done.returncode, 0, done.stderr)
                 self.assertIn("Zürich", self.cli("get", "last", "-t", table).stdout.decode())
 
-    def test_text_that_is_not_utf_8_ends_a_slow_import_after_the_records_already_stored(self):
+    def test_invalid_utf_8_in_a_slow_stream_ends_the_import_and_keeps_the_records_already_stored(self):
         with subprocess.Popen([ASHLAR, "import", "-", "--format", "json"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, env=self.cli.environment) as process:
             process.stdin.write(b'{"key":"early","value":"tea"}\n' * 300)

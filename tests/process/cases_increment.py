@@ -23,7 +23,7 @@ class Increments(WithSeats):
         done = command_for(self.cluster)("update", key, "-t", table, *words)
         return done.returncode, done.stdout.decode(), done.stderr.decode()
 
-    def test_every_increment_that_is_not_applied_leaves_the_key_unchanged(self):
+    def test_a_refused_increment_leaves_the_key_unchanged(self):
         self.assertEqual(self.add(b"n", only_existing=True), (constants.INCREMENT_MISSING, 0))
         self.assertEqual(self.add(b"n", -1, min=0), (OUT_OF_BOUNDS, 0))
         self.assertEqual(self.seats.values(b"n"), [])
@@ -61,7 +61,7 @@ class Increments(WithSeats):
     def expires_in_ms(self, key, at=0, **more):
         return self.seats.ask(at, "increment", IncrementRequest(key=key, amount=1, **more)).expires_in_ms
 
-    def test_every_reply_says_when_the_counter_expires(self):
+    def test_every_response_reports_the_remaining_ttl_of_the_counter(self):
         self.assertIsNone(self.expires_in_ms(b"lasting"))
         first = new_id()
         replies = [self.expires_in_ms(b"expiring", ttl_s=1000, options=named(first)),
@@ -106,7 +106,7 @@ class Increments(WithSeats):
         self.add(b"stock", -1)
         self.assertFalse(self.seats.put_if(b"stock", b"9", context).stored)
 
-    def test_a_crowd_of_clients_gets_each_counter_value_exactly_once_while_the_leader_is_killed(self):
+    def test_concurrent_clients_get_each_counter_value_exactly_once_while_the_leader_is_killed(self):
         self.add(b"crowd", 0)
         leader, *others = self.seats.owners(b"crowd")
         halfway = threading.Event()
@@ -165,7 +165,7 @@ class Increments(WithSeats):
         self.ok("import", file, "-t", "copy", "--create-table")
         self.assertEqual(self.update("cup", "--increment", "1", table="copy")[:2], (0, "-4\n"))
 
-    def test_a_crdt_table_cannot_get_a_ttl_but_an_export_of_one_can_be_imported(self):
+    def test_a_crdt_table_cannot_be_given_a_ttl_but_an_export_of_a_crdt_table_with_a_ttl_can_be_imported(self):
         self.assertIn("cannot have a TTL", self.ok("table", "create", "hits", "--resolver", "crdt", "--ttl", "1h", code=1))
         self.ok("table", "create", "hits", "--resolver", "crdt")
         self.cluster.wait_table("hits")

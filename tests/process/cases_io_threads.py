@@ -71,7 +71,7 @@ class EachCall(InThreads, cases_rights.EachCall):
     pass
 
 
-class Thieves(InThreads, cases_rights.Thieves):
+class StolenCertificates(InThreads, cases_rights.StolenCertificates):
     # Skip these cases, because they test only connections between nodes.
-    test_an_unreachable_node_is_reported_and_can_get_the_revocation_in_its_configuration = None
-    test_a_node_with_a_stolen_key_is_cut_off_unless_it_is_renewed_first = None
+    test_a_node_that_misses_a_revocation_is_reported_and_can_be_given_it_in_its_configuration = None
+    test_revoking_a_nodes_certificate_disconnects_the_node_unless_it_was_renewed_first = None

@@ -175,7 +175,7 @@ class Scaling(Release):
 
 
 class Interruptions(Release):
-    def test_an_upgrade_cancels_the_shrink_job_of_an_earlier_one_and_keeps_manually_added_nodes(self):
+    def test_an_upgrade_cancels_the_shrink_job_of_an_earlier_upgrade_and_keeps_manually_added_nodes(self):
         self.install("--set", "replicas=4")
         self.take_down("ashlar-2", others=3)
         wait_until("the others to notice", lambda: b"ashlar-2 is down" in self.ashlar("status").stdout)
@@ -193,7 +193,7 @@ class Interruptions(Release):
         self.upgrade("service.labels.a=b,replicas=5", *WAIT)
         self.assertEqual((self.settle(), len(self.racks())), ([], 5))
 
-    def test_a_release_with_fewer_pods_than_members_fails(self):
+    def test_a_helm_release_fails_if_it_has_fewer_pods_than_the_cluster_has_members(self):
         self.install("--set", "replicas=4,rollout.safeStopWaitSeconds=0")
         self.ok("helm", "uninstall", "ashlar")
         wait_until("all pods to end", lambda: not self.api.get("pods")["items"])
@@ -214,7 +214,7 @@ class Interruptions(Release):
         self.assert_no_key_is_lost()
 
 
-class BeginningAndEnd(Release):
+class InstallAndUninstall(Release):
     def test_a_first_install_with_more_replicas_than_can_start_is_corrected_by_an_upgrade(self):
         self.kubelet.is_pending = lambda pod: pod["metadata"]["name"] == "ashlar-2"
         self.kubelet.is_broken = lambda pod: pod["metadata"]["name"] == "ashlar-1"

@@ -72,7 +72,7 @@ class Contract:
                 ask("stop", name=iterator)
         self.each(check)
 
-    def test_shares_of_a_feed_divide_the_keys_and_resume_from_their_positions(self):
+    def test_followers_that_share_a_feed_divide_the_keys_and_resume_from_their_positions(self):
         def check(name, program):
             def held():
                 first, second = ({key: value for key, value in share.catch_up().items() if key in keys} for share in shares)
@@ -92,7 +92,7 @@ class Contract:
                 self.assertEqual([kind for kind in copy.kinds if kind.startswith("snapshot")], snapshot)
         self.each(check)
 
-    def test_a_damaged_position_or_one_from_another_feed_is_an_error(self):
+    def test_a_feed_position_that_is_corrupt_or_belongs_to_another_feed_is_refused(self):
         def check(_name, program):
             def code(**options):
                 program.ask("changes", follow=False, **options)

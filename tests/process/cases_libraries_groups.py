@@ -34,7 +34,7 @@ class Groups(libraries.EachLibrary):
             self.assertEqual([one["exists"] for one in ask("get_many", keys=[name, name + "2/other"])], [True, True])
         self.each(check)
 
-    def test_a_group_has_all_its_requests_sent_to_its_first_replica(self):
+    def test_all_requests_for_a_key_group_go_to_its_first_replica(self):
         groups = ["owner-%d" % at for at in range(6)]
         addresses = {daemon.name: daemon.endpoint for daemon in self.cluster.daemons}
         owners = [addresses[self.cli.json("key", "explain", "-t", "t", group + "/a")[1]["replicas"][0]["name"]] for group in groups]
@@ -51,7 +51,7 @@ class Groups(libraries.EachLibrary):
                     self.assertEqual({one["node"] for one in events}, {owner})
         self.each(check)
 
-    def test_a_list_continues_when_a_node_is_killed(self):
+    def test_a_scan_of_a_key_group_continues_when_a_node_is_killed(self):
         keys = self.filled(self.connected(next(programs())[1]), "killed", 30)
         begun = [(program, program.ask("page", prefix="killed/", limit=10)) for program in map(self.connected, dict(programs()).values())]
         asked = begun[0][0].ask("events")[-1]["node"]

@@ -113,7 +113,7 @@ class Serial(WithSerialTable):
         self.assertEqual(sorted(int(one["ok"]) for one in answers if "ok" in one), list(range(1, 31)))
         self.assertEqual({(one["error"], one["value"]) for one in answers if "ok" not in one}, {("out_of_bounds", "30")})
 
-    def test_an_increment_without_a_majority_has_an_outcome_that_settle_can_determine(self):
+    def test_settle_determines_the_outcome_of_an_increment_that_failed_to_reach_a_majority(self):
         def check(name, program):
             key = "counted-" + name
             program.ask("increment", key=key, by="5")
@@ -126,7 +126,7 @@ class Serial(WithSerialTable):
             self.assertIn((result, program.ask("get", key=key)["value"]), (("6", "6"), (False, "5")))
         self.each(check)
 
-    def test_a_write_without_a_majority_has_an_outcome_that_settle_can_determine(self):
+    def test_settle_determines_the_outcome_of_a_write_that_failed_to_reach_a_majority(self):
         def check(name, program):
             key = "settled-" + name
             program.ask("get", key=key)
@@ -140,7 +140,7 @@ class Serial(WithSerialTable):
             self.assertEqual(program.ask("get", key=key)["exists"], made)
         self.each(check)
 
-    def test_what_a_table_does_not_support_is_refused_with_a_reason(self):
+    def test_an_operation_that_the_table_does_not_support_is_refused_with_a_reason(self):
         def check(_name, program):
             self.assertIn("--resolver serial", program.ask("create", table="plain", key="a", value="tea", fails="rejected")["detail"])
             self.assertIn("quorum", program.ask("put", key="a", value="tea", consistency="one", fails="rejected")["detail"])
@@ -157,7 +157,7 @@ class Serial(WithSerialTable):
             self.assertGreater(other.ask("lock", key=key, ttl_s=15, wait_ms=0), token)
         self.all_at_once(work)
 
-    def test_tokens_for_fencing_increase_even_if_the_clocks_of_the_clients_are_wrong(self):
+    def test_fencing_tokens_increase_even_if_the_clocks_of_the_clients_are_wrong(self):
         tokens = []
         for off in (0, 7200, -7200, 0):
             program = self.connected([sys.executable, "-c", WRONG_CLOCK, str(off), os.path.join(ROOT, "clients", "python", "tests")])
@@ -187,7 +187,7 @@ class Serial(WithSerialTable):
         self.each(check, libraries.released_programs(self.workspace))
 
 
-class Fence(WithSerialTable):
+class FencingTokens(WithSerialTable):
     def test_fencing_tokens_protect_a_file_while_the_leader_is_killed_and_a_lock_holder_is_paused(self):
         leader, libraries_here, paused = self.leader("file"), len(list(programs())), []
 

@@ -69,7 +69,7 @@ class LostMajority(Recovering, unittest.TestCase):
         self.addCleanup(workspace.close)
         return Cluster(workspace, nodes, **SETTINGS, **settings).start()
 
-    def test_two_of_five_nodes_recover_and_the_removed_three_serve_nothing_when_they_return(self):
+    def test_two_survivors_of_five_nodes_recover_and_the_removed_nodes_serve_nothing_when_they_return(self):
         cluster = self.start(5)
         self.ok(cluster, "table", "create", "wide", "--replicas", "5")
         cluster.wait_table("wide")
@@ -109,7 +109,7 @@ class LostMajority(Recovering, unittest.TestCase):
             self.assertFalse(table.put_if(b"seat", b"Eve", taken.context, at=node).stored)
             self.assertEqual(cluster.status(node).problem, "")
 
-    def test_one_of_three_nodes_recovers_and_adds_the_others_when_they_return_empty(self):
+    def test_the_only_survivor_of_three_nodes_recovers_and_the_others_can_rejoin_with_empty_disks(self):
         cluster = self.start(3, cluster__replace_dead_node_after="1s")
         self.fill_table(cluster, "default")
         plan = self.lose(cluster, 1)

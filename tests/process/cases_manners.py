@@ -69,7 +69,7 @@ class ClosedDescriptors(WithCrdtTable):
 
 
 class EmptyValues(WithCrdtTable):
-    def test_an_empty_value_does_not_consume_the_next_argument(self):
+    def test_an_option_with_an_empty_value_does_not_consume_the_next_argument(self):
         self.ok("put", "empty-1", "kept")
         backup = self.workspace.file("backup")
         self.ok("export", "--prefix=", "--output", backup)
@@ -114,7 +114,7 @@ class EmptyValues(WithCrdtTable):
         self.assert_usage_error("remove", "lock", "--context=")
         self.assertEqual(self.ok("get", "lock"), b"mine")
 
-    def test_a_dash_at_the_start_of_a_value_is_accepted_with_the_value_option(self):
+    def test_the_value_option_accepts_a_value_that_begins_with_a_dash(self):
         for value in ("-", "-5", "--json"):
             self.ok("put", "dash", "--value", value)
             self.assertEqual(self.ok("get", "dash"), value.encode())
@@ -157,14 +157,14 @@ class Numbers(WithCrdtTable):
             self.assertEqual((code, report["refused"]["count"]), (refused, refused), report)
 
 
-class Contradictions(WithCrdtTable):
+class ConflictingOptions(WithCrdtTable):
     def test_a_put_with_two_values_or_two_conditions_is_refused(self):
         for words in ([], ["v", "--file", "name"], ["v", "-x"], ["v", "--value", "-"]):
             self.assert_usage_error("put", "k", *words, saying=["one value"])
         for words in (["--blind", "--if-absent"], ["--context", "AAAA", "--if-context="]):
             self.assert_usage_error("put", "k", "v", *words, saying=["mutually exclusive"])
 
-    def test_a_range_needs_tokens_of_16_hex_digits_of_which_either_may_be_left_out(self):
+    def test_the_bounds_of_a_token_range_are_optional_but_must_have_16_hex_digits(self):
         token = "00000000000000ff"
         for good in (token + "..0FFFFFFFFFFFFFFF", token + "..", ".." + token):
             self.ok("verify", "--range", good)
@@ -199,7 +199,7 @@ class ManualPage(unittest.TestCase):
         self.assertEqual(missing, [])
 
 
-class Verbs(WithCrdtTable):
+class CommandNames(WithCrdtTable):
     def test_a_word_that_is_not_a_command_gets_a_suggestion(self):
         for typed, meant in (("gte", "ashlar get"), ("remo", "ashlar remove"), ("stats", "ashlar status"), ("tabel", "ashlar table")):
             self.assert_usage_error(typed, "k", saying=['"%s"' % typed, "did you mean " + meant + "?"])
@@ -238,7 +238,7 @@ class Verbs(WithCrdtTable):
         self.assertIn(b"passing", self.ok("table", "ls"))
         self.ok("table", "rm", "passing", "--yes")
 
-    def test_a_wrong_command_line_is_reported_as_json_with_the_json_flag(self):
+    def test_a_usage_error_is_reported_as_json_with_the_json_flag(self):
         for words in (["nosuch"], [], ["get"], ["get", "k", "--level", "most"], ["scan", "--limit", "-1"], ["get", "k", "--table="], ["get", "k", "--nosuch"],
                       ["get", "k", "-e", "a:b:c"]):
             with self.subTest(words):
@@ -297,7 +297,7 @@ class Ports(WithCrdtTable):
         self.assertNotIn(b"older", done.stderr)
 
 
-class OneDown(WholeCluster):
+class NodeDown(WholeCluster):
     settings = {"repair__convergence_target": "400 d"}  # Keeps background anti-entropy from starting.
 
     def test_verify_reports_a_node_that_is_down_as_not_compared(self):

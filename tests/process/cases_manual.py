@@ -36,11 +36,11 @@ class Tutorials(unittest.TestCase):
         self.assertIn(". %s/env\n" % kept, text)
         return terminal.follow(text, replace={kept: terminal.kept}, actions={r"\. ": terminal.run, **actions})
 
-    def test_the_first_example_of_the_readme_prints_what_it_shows(self):
+    def test_the_first_example_of_the_readme_prints_the_documented_output(self):
         with manual.Playground(self.workspace) as terminal:
             self.assertGreaterEqual(self.follow(terminal, manual.page(README, "A first put and get")), 3)
 
-    def test_the_getting_started_page_prints_what_it_shows(self):
+    def test_the_getting_started_examples_print_the_documented_output(self):
         text = manual.page("docs/getting_started.md")
         with manual.Playground(self.workspace) as terminal:
             def restart(command):
@@ -54,7 +54,7 @@ class Tutorials(unittest.TestCase):
             program, = (block.text for block in manual.blocks(text) if block.language == "python")
             terminal.sample("python", "for _ in range(120):\n" + textwrap.indent(re.sub("  # .*", "", program), "    "))
 
-    def test_a_playground_starts_with_the_plugins_that_getting_started_chooses(self):
+    def test_a_playground_starts_with_the_plugins_chosen_on_the_getting_started_page(self):
         options = re.search(r"ashlar playground (--set .*)", manual.page("docs/getting_started.md", "Choose the plugins"))[1].split()
         with manual.Playground(self.workspace, *options) as terminal:
             for setting, value in (option.split("=") for option in options[1::2]):
@@ -110,12 +110,12 @@ class CommandLines(unittest.TestCase):
         self.assertEqual([miss.split()[0] for miss in manual.unknown_names(text)], ["--levle", "keys", "make"])
 
 
-class Comparison(unittest.TestCase):
-    def test_output_matches_despite_other_addresses_ids_times_and_omitted_lines(self):
+class TranscriptComparison(unittest.TestCase):
+    def test_the_transcript_check_ignores_addresses_ids_times_and_omitted_lines(self):
         self.assertTrue(manual.matches("n1  10.0.0.1:7311  756265080c7aef40  5 s\n", "n1 127.0.0.1:15708 e0c86bcf0ea67faa 915 ms\n"))
         self.assertTrue(manual.matches("first\n...\nlast: ...\n", "first\nsecond\n\nthird\nlast: anything\n"))
 
-    def test_output_with_other_names_lines_or_exact_numbers_does_not_match(self):
+    def test_the_transcript_check_rejects_different_names_lines_and_data_values(self):
         self.assertFalse(manual.matches("n1 alive\n", "n2 alive\n"))
         self.assertFalse(manual.matches("first\n", "first\nsecond\n"))
         self.assertFalse(manual.matches("...\nthird\n...\n", "first\nsecond\n"))

@@ -80,7 +80,7 @@ class Procedures(WithWorkspace):
         for line in chosen:
             self.terminal.check(line)
 
-    def test_the_manual_forms_a_cluster_adds_a_node_and_restores_after_losing_every_disk(self):
+    def test_the_documented_steps_form_a_cluster_add_a_node_and_restore_after_the_loss_of_every_disk(self):
         terminal, backups = self.terminal, {"/backup/shop": self.workspace.file("backups")}
         self.type(typed(self.forming), "ashlar cert")
         nodes = [self.start(number, self.settings(number)) for number in (1, 2, 3)]
@@ -107,7 +107,7 @@ class Procedures(WithWorkspace):
         self.assertEqual(terminal.follow(manual.page("docs/backup.md", "Restore a whole cluster"), backups), 1)
         terminal.check("ashlar get ann --table orders", "tea\n")
 
-    def test_the_manual_grows_a_standalone_node_into_a_cluster_of_three(self):
+    def test_the_documented_steps_grow_a_standalone_node_into_a_cluster_of_three(self):
         terminal = self.terminal
         terminal.check("export ASHLAR_ENDPOINTS=127.0.0.1:7311 ASHLAR_ADMIN=127.0.0.1:7312")
         alone = self.start(1, {"node": "  name: shop-1\n"})  # Use the name that a node has by default on a host called shop-1.
@@ -162,7 +162,7 @@ class Transcripts(WithWorkspace):
 
 
 class Quotations(unittest.TestCase):
-    def test_the_messages_in_troubleshooting_are_in_the_sources(self):
+    def test_every_message_quoted_on_the_troubleshooting_page_exists_in_the_source_code(self):
         files = [name for top in ("kernel", "server", "plugins") for kind in ("*.cc", "*.h")
                  for name in glob.glob(os.path.join(ROOT, top, "**", kind), recursive=True)]
         joined = (re.sub(r'"\s*\n\s*"', "", re.sub(r"(?m)^\s*//.*", "", manual.page(name))) for name in files)
@@ -172,7 +172,7 @@ class Quotations(unittest.TestCase):
         self.assertGreaterEqual(len(quoted), 30)
         self.assertEqual([message for message in quoted if not all(part.strip() in literals for part in message.split("..."))], [])
 
-    def test_the_fixed_limits_in_the_reference_are_those_of_the_code(self):
+    def test_the_fixed_limits_on_the_reference_page_match_the_source_code(self):
         limits = manual.page("docs/reference.md", "Limits")
         rules = manual.page("kernel/core/ring/table_rules.h")
         for row, constant in ("Tables", "tables_max"), ("Table name", "table_name_max"):

@@ -77,7 +77,7 @@ class TwoClusters(unittest.TestCase):
         for table in ("serial", "crdt"):
             self.assertEqual(ok(self.target, "export", "-t", table), ok(self.source, "export", "-t", table))
 
-    def test_a_check_repairs_the_target_and_each_feed_share_removes_only_its_own_keys(self):
+    def test_a_mirror_of_part_of_a_table_removes_stray_keys_only_in_its_part_and_a_check_repairs_the_target(self):
         self.create("parts", "--group-by", "/")
         ok(self.target, "table", "create", "parts", "--no-blind-puts")
         fill(self.source, "parts", ["%d/kept" % number for number in range(40)])
@@ -100,7 +100,7 @@ class TwoClusters(unittest.TestCase):
         self.assertEqual((checked["written"], checked["removed"]), (2, 1))
         self.assert_equal_tables("parts")
 
-    def test_links_between_tables_that_would_form_a_loop_or_overwrite_a_mirror_are_refused(self):
+    def test_a_mirror_that_would_form_a_loop_or_overwrite_another_mirror_is_refused(self):
         for table in ("loop", "second"):
             self.create(table)
         ok(self.source, "put", "a", "1", "-t", "loop")
@@ -116,7 +116,7 @@ class TwoClusters(unittest.TestCase):
         ok(self.target, "follow", "loop", *into(self.east), "--force", "--until-caught-up")
         self.assert_equal_tables("loop")
 
-    def test_a_recreated_table_ends_the_mirror(self):
+    def test_a_mirror_stops_when_its_table_is_recreated(self):
         for table, side in (("new-target", self.target), ("new-source", self.source)):
             self.create(table)
             ok(self.source, "put", "a", "1", "-t", table)
@@ -184,7 +184,7 @@ class TwoClusters(unittest.TestCase):
         ok(self.target, "table", "demote", "role")
         self.assertIn("no trace of 1", self.refusal("role", "--force"))
 
-    def test_a_standby_takes_over_from_a_paused_mirror(self):
+    def test_a_standby_mirror_process_takes_over_when_the_active_process_is_paused(self):
         self.create("standby")
         words = ("follow", "standby", *into(self.west), "--json", "--report-every", "100ms")
         first = Background(self, self.source, *words, "--lease", "2s")
@@ -199,7 +199,7 @@ class TwoClusters(unittest.TestCase):
         ok(self.source, "put", "a", "1", "-t", "standby")
         first.wait_report("the write", lambda report: report["written"] == 1)
 
-    def test_a_promotion_right_after_catching_up_reports_that_the_copy_has_every_write(self):
+    def test_promoting_a_target_that_has_just_caught_up_reports_that_it_has_every_write(self):
         self.create("fresh")
         mirror = Background(self, self.source, "follow", "fresh", *into(self.west), "--lease", "1h")
         mirror.wait_for("the record", lambda: re.search(rb'"synced_us":[1-9]', self.target("get", "fresh/1/1", "-t", "ashlar-mirrors").stdout))
@@ -252,7 +252,7 @@ class GrowingSource(ChangingCluster):
     long = True
     settings = {"partitioner__equal_partitions__partitions": "64", **QUICK}
 
-    def test_a_mirror_that_is_cut_off_killed_and_resumed_ends_with_the_same_export(self):
+    def test_the_target_matches_the_source_after_the_mirror_is_disconnected_killed_and_resumed(self):
         west = self.workspace.daemon("west", cluster__name="west").start()
         source, target = cli_of(*self.cluster.daemons), Cli(west)
         ok(source, "table", "create", "t", "--changes", "1h")

@@ -96,7 +96,7 @@ class Mixed(unittest.TestCase):
 
 
 class Serving(Mixed):
-    def test_a_ring_of_one_old_node_and_two_new_ones_serves_and_restores_a_backup(self):
+    def test_a_ring_of_one_old_node_and_two_new_nodes_serves_requests_and_restores_a_backup(self):
         cluster = self.cluster(OLD, NEW, NEW)
         self.serves(cluster)
         backups = cluster.workspace.file("backups")
@@ -120,7 +120,7 @@ class Serving(Mixed):
                     RequestOptions(consistency=Consistency(level=constants.LEVEL_EACH_QUORUM)))
 
 
-class Tokens(Mixed):
+class ClientTokens(Mixed):
     """A client may pass a causal context, page token or request ID from one node to any other."""
 
     def test_counter_increments_through_old_and_new_nodes_add_up(self):
@@ -218,7 +218,7 @@ class Hints(Mixed):
             self.equal(cluster)
 
 
-class Healing(Mixed):
+class Rebuild(Mixed):
     def test_an_emptied_node_is_rebuilt_from_old_and_new_nodes(self):
         cluster = self.cluster(OLD, NEW, OLD, cluster__replace_dead_node_after="2 s")
         keys = [b"before-%04d" % number for number in range(500)]
@@ -233,7 +233,7 @@ class Healing(Mixed):
         self.equal(cluster)
 
 
-class Moving(Mixed):
+class Rebalancing(Mixed):
     def test_a_new_node_replaces_an_old_one_in_a_cluster_of_both_versions(self):
         cluster = self.cluster(OLD, OLD, OLD)
         keys = [b"moved-%04d" % number for number in range(500)]
@@ -330,7 +330,7 @@ class Upgrade(Mixed):
         cluster.wait_settled()
 
 
-class Latest(Mixed):
+class LatestRelease(Mixed):
     old = LATEST
 
     def test_tls_is_enabled_on_new_nodes_while_an_old_node_stays_plaintext(self):

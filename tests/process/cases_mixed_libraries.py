@@ -7,7 +7,7 @@ from client import constants
 from harness import Cli, Workspace, wait_until
 
 
-class WithoutWaits(Beside08):
+class WithoutLongPolls(Beside08):
     old = OLD
 
     def connected(self, command, node):
@@ -16,7 +16,7 @@ class WithoutWaits(Beside08):
         program.ask("connect", nodes=[node.endpoint], timeout_ms=30_000, values="text")
         return program
 
-    def test_watches_and_lock_waiters_fall_back_to_polling_and_a_feed_names_the_required_release(self):
+    def test_watches_and_lock_waiters_fall_back_to_polling_and_a_feed_fails_with_the_required_release(self):
         node = self.enterContext(Workspace()).daemon()
         node.run_by(self.old)
         node.start()

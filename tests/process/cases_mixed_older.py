@@ -26,7 +26,7 @@ class ServingBeside06(cases_mixed.Serving):
     old = V0_6
 
 
-class TokensBeside06(cases_mixed.Tokens):
+class TokensBeside06(cases_mixed.ClientTokens):
     old = V0_6
 
 
@@ -38,7 +38,7 @@ class UpgradeFrom06(cases_mixed.Upgrade):
 class TooOld(Mixed):
     old = TOO_OLD
 
-    def test_a_node_that_is_too_old_is_refused_with_an_upgrade_path_that_works(self):
+    def test_a_node_that_is_too_old_is_refused_and_the_suggested_upgrade_path_works(self):
         self.need(V0_6)
         cluster = self.cluster(OLD, OLD, OLD)
         keys = [b"kept-%03d" % number for number in range(100)]
@@ -62,10 +62,10 @@ class TooOld(Mixed):
         cluster.restart(number)
 
 
-class Repeats(Mixed):
+class RequestIds(Mixed):
     old = V0_6
 
-    def test_request_ids_are_recorded_once_all_nodes_are_upgraded_which_prevents_a_downgrade(self):
+    def test_request_ids_are_stored_only_after_all_nodes_are_upgraded_and_a_downgrade_is_then_refused(self):
         cluster = self.cluster(OLD, NEW, NEW)
 
         def put(number):
@@ -115,10 +115,10 @@ class Serial(Mixed):
         self.assertEqual([table.put_if(b"12A", b"%d" % at, at=at).stored for at in (2, 1, 0)], [True, False, False])
 
 
-class Keys(UnderLoad, Mixed):
+class Security(UnderLoad, Mixed):
     old = V0_6
 
-    def test_certificates_and_the_ca_can_be_renewed_with_an_old_node_that_must_be_told_to_reload(self):
+    def test_certificates_and_the_ca_can_be_renewed_although_an_old_node_needs_an_explicit_reload(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = SecureCluster(workspace, "required", build=V0_6, **SMALL)

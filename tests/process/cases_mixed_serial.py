@@ -60,7 +60,7 @@ class Doubling(Beside08):
 
 
 class SlowRequests(Beside08):
-    def test_a_slow_older_replica_is_reported_without_a_cause(self):
+    def test_a_slow_replica_of_an_old_release_is_reported_without_the_cause_of_its_delay(self):
         cluster = self.cluster(NEW, NEW, OLD)
         cli = Cli(cluster.daemons[1])
         with cluster.store(0) as store:
@@ -128,7 +128,7 @@ class SerialTables(Beside08):
 
 
 class KeyGroups(Beside08):
-    def test_groups_are_listed_touched_and_removed_with_either_cli_on_either_node(self):
+    def test_key_groups_and_ttl_extensions_work_with_old_and_new_clis_and_nodes(self):
         cluster = self.cluster(OLD, NEW, OLD)
         create(cluster, "carts", "--group-by", "/")
         for number, build in (0, NEW), (1, V0_8), (1, NEW):
@@ -146,7 +146,7 @@ class KeyGroups(Beside08):
         self.equal(cluster)
 
 
-class Commands(Beside08):
+class ToolsAndStatus(Beside08):
     def test_each_release_restores_the_backup_of_the_other(self):
         cluster = self.cluster(OLD, NEW, OLD)
         create(cluster, "carts", "--group-by", "/")
@@ -193,7 +193,7 @@ class Commands(Beside08):
 class Permissions(UnderLoad, Beside08):
     long = True
 
-    def test_permissions_hold_on_old_and_new_nodes_whichever_granted_them_and_after_a_downgrade(self):
+    def test_permissions_granted_by_either_release_are_enforced_by_both_and_survive_a_downgrade(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = SecureCluster(workspace, "required", build=V0_8, **SMALL)

@@ -115,7 +115,7 @@ class ReleasedNames(unittest.TestCase):
             self.assertEqual(wanted - released_names(cluster), set())
 
 
-class FromTheStart(unittest.TestCase):
+class InitialMetrics(unittest.TestCase):
     """Tests the metrics that must exist as soon as a node has started, and checks that their values are consistent."""
 
     @classmethod
@@ -225,7 +225,7 @@ class Pages(unittest.TestCase):
         self.assertEqual(status, 503)
         self.assertIn("1 of 3 nodes", text)
 
-    def test_a_node_that_is_cut_off_from_most_others_is_not_ready(self):
+    def test_a_node_in_a_minority_partition_is_not_ready(self):
         cluster = Cluster(self.workspace, 3, **QUICK).start()
         port = cluster.daemons[0].http_port
         wait_until("the node to be ready", lambda: ask(port, "/ready")[0] == 200)
@@ -373,7 +373,7 @@ class Ports(unittest.TestCase):
         self.assertIsNone(daemon.http_port)
         self.assertNotIn("health checks", daemon.log())
 
-    def test_listening_beyond_loopback_without_tls_needs_explicit_consent(self):
+    def test_a_non_loopback_http_address_without_tls_must_be_allowed_explicitly(self):
         daemon = self.workspace.daemon(listen__http="0.0.0.0:0")
         code, said = daemon.refuses()
         self.assertEqual(code, 2)

@@ -147,7 +147,7 @@ class Bundle(unittest.TestCase):
             for at, form in enumerate(forms):
                 self.assertIn("ok", self.outcome(command, form, self.others), (name, at))
 
-    def test_an_option_takes_precedence_over_the_bundle_and_an_empty_bundle_is_ignored(self):
+    def test_the_tls_option_takes_precedence_over_the_bundle_and_an_empty_bundle_is_ignored(self):
         for name, command in both():
             self.assertIn("ok", self.outcome(command, "no bundle!", self.others, tls=self.right), name)
             self.assertIn("ok", self.outcome(command, " \n", self.right), name)

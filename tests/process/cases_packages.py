@@ -82,7 +82,7 @@ class Installed(Packages):
         for place in ("/var/lib/ashlar", "/etc/ashlar"):
             self.assertFalse(os.path.exists(root.file(place)), place)
 
-    def test_a_purge_empties_mount_points_and_finishes(self):
+    def test_a_purge_succeeds_and_empties_data_directories_that_are_mount_points(self):
         root = Root(self.workspace)
         root.install(debs(PACKAGES, "ashlar-server"))
         engine = root.file("/var/lib/ashlar/engine")
@@ -212,8 +212,8 @@ class Service(Packages):
         self.assertIn("--read-backup", booted("ashlard", "--help").stdout)
 
 
-class Tool(unittest.TestCase):
-    def test_building_one_kind_of_package_keeps_the_other_kind(self):
+class PackageScript(unittest.TestCase):
+    def test_building_one_package_format_keeps_the_packages_of_the_other_format(self):
         """Runs tools/package itself, with stubs of the build tools that only create the files."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
@@ -243,7 +243,7 @@ class Tool(unittest.TestCase):
 
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
-class Offered(Packages):
+class AptRepository(Packages):
     def test_apt_installs_the_packages_from_a_web_server_with_the_commands_of_the_manual(self):
         root = Root(self.workspace, over="curl")
         os.remove(root.file("/etc/apt/sources.list"))  # Debian's mirrors are not reachable from the tests.
@@ -254,7 +254,7 @@ class Offered(Packages):
 
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
-class Author(Packages):
+class PluginTemplate(Packages):
     def test_the_plugin_template_builds_into_a_package_that_the_server_loads(self):
         """The plugin is built in a root file system that has only ashlar-dev and the tools that it recommends."""
         root = Root(self.workspace, over="author")
@@ -276,7 +276,7 @@ class Author(Packages):
         self.assertEqual(root.stop(), 0)
 
 
-class Application(Packages):
+class CppLibraryPackage(Packages):
     def test_the_cpp_example_builds_with_its_package_alone(self):
         """The root file system has neither Thrift nor Boost headers, unless ASHLAR_PACKAGES is "short"."""
         root = Root(self.workspace, over=None if WANTED == "short" else "application")
@@ -292,7 +292,7 @@ class Application(Packages):
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
 class Systemd(Packages):
-    def test_an_upgrade_restarts_the_node_once_and_cleanly(self):
+    def test_an_upgrade_restarts_the_node_exactly_once_with_a_clean_shutdown(self):
         reason = machine.reason_against()
         if reason:
             self.skipTest(reason)

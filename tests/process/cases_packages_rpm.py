@@ -51,7 +51,7 @@ class Rpm(Packages):
             "--define", "_binary_payload w0.gzdio", "--buildroot", tree, "--noclean", spec)
         self.rpm(root, "--install", "--justdb", self.workspace.file("bare.rpm"))
 
-    def test_the_node_serves_and_removal_keeps_its_data(self):
+    def test_the_installed_node_serves_requests_and_removing_the_package_keeps_its_data(self):
         root = Root(self.workspace)
         self.register(root)
         version = os.path.basename(debs(PACKAGES, "ashlar")[0]).split("_")[1]

@@ -16,7 +16,7 @@ SOURCE = os.path.join(ROOT, "interfaces", "template", "kinds", "conflict_resolve
 
 
 @unittest.skipIf(SANITIZER != "none", "the plugin is built without one")
-class NodeByNode(WholeCluster):
+class RollingPluginChanges(WholeCluster):
     long = True  # run.py starts long classes first.
 
     def folder(self, name, **changes):

@@ -35,7 +35,7 @@ class Expiry(unittest.TestCase):
             store.create_table("limits", resolver="serial", admin=cls.node.admin_endpoint, timeout=60)
             store.create_table("short", resolver="serial", ttl=7200, admin=cls.node.admin_endpoint, timeout=60)
 
-    def test_an_increment_reports_when_the_counter_expires_and_gives_it_an_expiry(self):
+    def test_an_increment_reports_the_remaining_ttl_and_sets_a_ttl_on_a_counter_that_has_none(self):
         def hours(result):
             return result.expires_in and round(result.expires_in / 3600)
         for store in self.stores:
@@ -77,7 +77,7 @@ class Expiry(unittest.TestCase):
         for ttl, seconds, milliseconds in (60, 60, 0), (60.0, 60, 0), (0, 0, 0), (1.1, 2, 1100), (0.00001, 1, 1), (0.9999, 1, 0), (2.0004, 3, 2001):
             self.assertEqual(ttl_fields(ttl, 1, 2), i64(1, seconds) + (i64(2, milliseconds) if milliseconds else b""), ttl)
 
-    def test_create_table_tries_each_address_of_a_name(self):
+    def test_create_table_tries_each_address_of_a_host_name(self):
         """The first address accepts the connection and closes it without a response."""
         look_up = socket.getaddrinfo
         with socket.create_server(("127.0.0.1", 0)) as silent:
@@ -121,7 +121,7 @@ class Bundle(unittest.TestCase):
                 self.assertTrue(store.ping())
         self.assertTrue(asyncio.run(self.connect(text, library=ashlar.aio).ping()))
 
-    def test_an_option_takes_precedence_over_the_bundle_and_an_empty_bundle_is_ignored(self):
+    def test_the_tls_option_takes_precedence_over_the_bundle_and_an_empty_bundle_is_ignored(self):
         for store in self.connect("damaged", tls=self.folder), self.connect(" \n", self.folder):
             with store:
                 self.assertTrue(store.ping())
@@ -136,7 +136,7 @@ class Bundle(unittest.TestCase):
                 self.connect(bundle, self.folder)
             self.assertNotRegex(str(refused.exception), r"secret|[A-Za-z0-9+/]{20}")
 
-    def test_the_private_key_is_left_in_no_file_on_systems_without_memfd(self):
+    def test_no_temporary_file_with_the_private_key_remains_on_systems_without_memfd(self):
         for descriptors in "/proc/self/fd", "/nowhere":
             with (tempfile.TemporaryDirectory() as folder, mock.patch("tempfile.tempdir", folder), mock.patch("ashlar._bundle.DESCRIPTORS", descriptors),
                   mock.patch("os.memfd_create", side_effect=PermissionError, create=True), self.connect(self.ca + self.own + self.key) as store):

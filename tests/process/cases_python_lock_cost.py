@@ -90,7 +90,7 @@ class Cost(unittest.TestCase):
         self.run_all(self.work(table, turns) for table in self.begin(2))
         self.assertLess(turns[1][0] - turns[0][1], 10 * LATENCY)
 
-    def test_the_waiters_of_a_busy_store_do_not_starve_those_of_another(self):
+    def test_the_lock_waiters_of_a_busy_client_do_not_starve_the_waiters_of_another_client(self):
         (busy, other), turns = self.begin(2), []
         self.run_all([*(self.work(busy, [], times=40) for _ in range(5)), self.work(other, turns, delay=0.1)])
         self.assertLess(turns[0][0], 1)

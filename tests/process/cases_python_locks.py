@@ -73,7 +73,7 @@ class Locks(unittest.TestCase):
         self.assertEqual((len(set(tokens)), tokens), (100, sorted(tokens)))
         self.assertLessEqual(sum(event.seconds < 0.4 for event in self.events), 15 * 100)
 
-    def test_a_turn_at_the_lock_costs_few_requests_with_100_threads(self):
+    def test_each_lock_acquisition_costs_few_requests_with_100_threads(self):
         jobs, tokens = self.table(), []
 
         def work(_):
@@ -85,7 +85,7 @@ class Locks(unittest.TestCase):
             list(results)
         self.check_turns(tokens)
 
-    def test_a_turn_at_the_lock_costs_few_requests_with_100_asyncio_tasks(self):
+    def test_each_lock_acquisition_costs_few_requests_with_100_asyncio_tasks(self):
         jobs, tokens = self.table(ashlar.aio), []
 
         async def work():
@@ -97,7 +97,7 @@ class Locks(unittest.TestCase):
         asyncio.run(crowd())
         self.check_turns(tokens)
 
-    def test_waiters_in_many_stores_each_get_the_lock_once(self):
+    def test_waiters_in_many_clients_each_get_the_lock_once(self):
         tables, tokens = [self.table() for _ in range(8)], []
 
         def work(at):
@@ -107,14 +107,14 @@ class Locks(unittest.TestCase):
             list(threads.map(work, range(24)))
         self.assertEqual((len(set(tokens)), tokens), (24, sorted(tokens)))
 
-    def test_a_waiter_polls_only_while_the_lock_keeps_passing_between_other_stores(self):
+    def test_a_waiter_polls_only_while_the_lock_keeps_passing_between_other_clients(self):
         waiter, polls = LockWaiter(self.table()._calls, b"rivals", 30), []
         for rival in None, b"a", b"a", b"b", None, b"c", b"c", None:
             waiter.observe(rival)
             polls.append(waiter.is_polling)
         self.assertEqual(polls, [False, False, False, True, True, True, False, False])
 
-    def test_a_stopped_event_loop_does_not_hold_up_the_waiters_of_another(self):
+    def test_a_stopped_event_loop_does_not_block_the_lock_waiters_of_another_loop(self):
         holder, jobs, stopped = self.table().lock("stopped", ttl=3600), self.table(ashlar.aio), asyncio.new_event_loop()
         self.addCleanup(stopped.close)
 

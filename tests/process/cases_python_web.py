@@ -58,7 +58,7 @@ class Sessions:
             self.assertNotEqual(self.ask(self.app(key), "/login", cookie)[1], cookie)
         self.assertEqual(self.ask(self.app("shop"), "/", cookie)[0], "ann")
 
-    def test_a_session_without_a_secret_key_is_adopted_only_on_request_and_by_only_one_application(self):
+    def test_a_session_created_without_a_secret_key_is_accepted_only_with_adopt_unbound_and_by_one_application(self):
         cookie = self.ask(self.app(None), "/login")[1]
         apps = [self.app(None), self.app("shop"), self.app("shop", adopt_unbound=True), self.app("admin", adopt_unbound=True), self.app("shop")]
         self.assertEqual([self.ask(app, "/", cookie)[0] for app in apps], ["ann", "nobody", "ann", "nobody", "ann"])

@@ -59,7 +59,7 @@ class OnOneNode(Commands):
         self.wait_used(cli, "hits", keys * 1024)
         return cli
 
-    def test_a_full_table_accepts_writes_again_after_removals_or_expiry_with_either_engine(self):
+    def test_a_table_at_its_quota_accepts_writes_again_after_removals_or_expiry_with_either_engine(self):
         for engine in "lsm", "memory":
             with self.subTest(engine):
                 daemon = self.workspace.daemon(engine, storage_engine__use=engine, listen__http="127.0.0.1:0").start()
@@ -93,7 +93,7 @@ class OnOneNode(Commands):
         self.ok(cli, "table", "alter", "hits", "--no-deletion-protection")
         self.ok(cli, "table", "drop", "hits", "--yes")
 
-    def test_elements_can_be_removed_from_a_set_in_a_full_table(self):
+    def test_elements_can_be_removed_from_a_set_in_a_table_at_its_quota(self):
         cli = Cli(self.workspace.daemon().start())
         self.ok(cli, "table", "create", "sets", "--resolver", "crdt")
         self.ok(cli, "update", "-t", "sets", "tags", "--add", "a", "--add", "b")
@@ -132,7 +132,7 @@ class OnOneNode(Commands):
             self.ok(cli, *words)
         self.assertEqual(self.ok(cli, "scan", "-t", "copy", "--count").split()[0], "26")
 
-    def test_a_bad_size_is_refused(self):
+    def test_an_invalid_quota_size_is_refused(self):
         cli = Cli(self.workspace.daemon().start())
         for size in "1.5GiB", "ten", "99999999999TiB":
             self.assertIn("is not a size", self.ok(cli, "table", "alter", "default", "--quota-bytes", size, code=2))
@@ -166,7 +166,7 @@ class WithLibraries(libraries.EachLibrary):
     def test_released_libraries_also_report_a_quota_error_without_a_retry(self):
         self.check_errors(libraries.released_programs(self.workspace))
 
-    def test_a_lock_in_a_full_table_is_renewed_and_released_but_no_new_one_is_taken(self):
+    def test_in_a_table_at_its_quota_locks_can_be_renewed_and_released_but_not_acquired(self):
         holders = []
         for name, command in libraries.programs():
             program = self.connected(command)

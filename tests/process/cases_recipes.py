@@ -88,7 +88,7 @@ class Recipes(unittest.TestCase):
         self.assertEqual((answers.count(True), answers.count(False)), (100, 220))
         self.assertEqual(self.run_code("")["store"].table("limits")["bob"], b"320")
 
-    def test_stock_is_not_oversold(self):
+    def test_concurrent_buyers_cannot_oversell_the_stock(self):
         stock, clients = self.run_code("")["store"].table("stock"), self.clients("Stock", "reserve", 16)
         stock.increment("pot", 21)
         self.assertEqual(sum(at_once(lambda number: clients[number]("pot", 2), 16)), 10)
@@ -100,7 +100,7 @@ class Recipes(unittest.TestCase):
         self.assertEqual(sum(first), 1)
         self.assertEqual(at_once(lambda number: clients[number]("eve", "user-%d" % number), 16), first)
 
-    def test_a_job_under_the_job_lock_does_not_overlap_with_itself(self):
+    def test_the_job_lock_prevents_concurrent_runs_of_a_job(self):
         clients, tokens, skipped = self.clients("Job lock", "run_exclusively", 8), [], threading.Semaphore(0)
 
         def job(token):

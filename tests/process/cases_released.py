@@ -156,7 +156,7 @@ class FirstReleasedData(Released):
                 layout.truncate()
         return folder
 
-    def test_a_playground_delivers_its_stored_hints_to_the_node_that_was_killed(self):
+    def test_hints_stored_by_the_old_release_are_delivered_to_the_node_that_was_killed(self):
         folder = self.playground("three-nodes", "ashlar-kept")
         tables = expected_tables(folder + "/expected.*.jsonl")
         self.assertEqual(len(tables), self.playground_tables)
@@ -272,7 +272,7 @@ class ReleasedBackups(Released):
 
 
 class NewerData(unittest.TestCase):
-    def test_a_file_with_a_newer_format_is_refused_with_the_version_that_reads_it(self):
+    def test_a_file_in_a_newer_format_is_refused_and_the_error_names_the_required_version(self):
         """The test writes the format number 900, which stands for release 0.9.0, into each kind of file."""
         with Workspace() as workspace:
             unpack("one-node", workspace)

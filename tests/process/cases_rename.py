@@ -25,7 +25,7 @@ class Renames(WholeCluster):
         self.ok("table", "create", table, *options)
         self.cluster.wait_table(table)
 
-    def test_a_running_application_follows_a_table_name_that_is_swapped_to_tables_with_other_resolvers(self):
+    def test_a_running_application_keeps_working_when_a_rename_replaces_its_table_with_one_of_another_resolver(self):
         self.create("carts")
         store = ashlar.connect([daemon.endpoint for daemon in self.cluster.daemons], timeout=30)
         self.addCleanup(store.close)
@@ -99,7 +99,7 @@ class DefaultTable(WithWorkspace):
 
 
 class Siblings(WithWorkspace):
-    def test_importing_siblings_into_a_table_without_siblings_keeps_the_last(self):
+    def test_importing_siblings_into_a_table_without_siblings_keeps_only_the_last_sibling(self):
         cli = Cli(self.workspace.daemon().start())
         exported = self.workspace.file("siblings.jsonl", '{"key":"k","siblings":[{"value":"a"},{"value":"b"},{"value":"c"}]}\n')
         for resolver in "serial", "last_write_wins":
@@ -112,6 +112,6 @@ class Siblings(WithWorkspace):
 
 @release_only
 class Manual(WithWorkspace):
-    def test_the_steps_for_changing_a_resolver_work(self):
+    def test_the_documented_steps_for_changing_a_resolver_work(self):
         with manual.Playground(self.workspace) as terminal:
             self.assertEqual(terminal.follow(manual.page("docs/migration.md")), 9)

@@ -15,7 +15,7 @@ import ashlar  # noqa: E402
 KEYS = 30
 
 
-class RepeatedByTheLibrary(WholeCluster):
+class LibraryRetries(WholeCluster):
     name = "repeats"
     cables = True
 

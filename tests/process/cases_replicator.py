@@ -15,7 +15,7 @@ from traffic import ALL, level, lost
 LOCAL_QUORUM = level(constants.LEVEL_LOCAL_QUORUM)
 
 
-class OtherReplicator(ChangingCluster):
+class ReplicatorChange(ChangingCluster):
     long = True  # run.py starts long classes first.
 
     settings = {"partitioner__equal_partitions__partitions": "64", "replicator__use": "simple", **QUICK}

@@ -65,14 +65,14 @@ class SafeToStop(WholeCluster):
         self.assertEqual((code, report["safe"], report["lasting"], report["reasons"]),
                          (1, False, True, ["table default would have no quorum: some keys need 2 of 3 replicas, but only 1 would remain"]))
 
-    def test_a_crash_makes_a_stop_unsafe_before_the_failure_detector_has_noticed_it(self):
+    def test_stopping_a_node_is_unsafe_after_another_has_crashed_even_before_the_crash_is_detected(self):
         self.cluster.kill(2)
         code, text = self.check("n2")
         self.assertEqual(code, 1, text)
         self.assertRegex(text, r"only 1 would remain \(n3 (did not respond|is down)\)")
         self.assertEqual(self.check("n3", "--wait", "60s")[0], 0)
 
-    def test_a_table_with_one_replica_makes_a_stop_unsafe_unless_it_is_ignored(self):
+    def test_stopping_a_node_is_unsafe_for_a_table_with_one_replica_unless_that_table_is_ignored(self):
         self.assertEqual(self.cli("table", "create", "scratch", "--replicas", "1").returncode, 0)
         self.addCleanup(self.cli, "table", "drop", "scratch", "--yes")
         code, text = self.check("n2")
@@ -80,7 +80,7 @@ class SafeToStop(WholeCluster):
         self.assertRegex(text, "(?s)table scratch would have no quorum.*--ignore-table")
         self.assertEqual(self.check("n2", "--ignore-table", "scratch", "--wait", "60s")[0], 0)
 
-    def test_a_table_with_one_replica_does_not_cut_short_the_wait_for_the_other_tables(self):
+    def test_safe_to_stop_still_waits_for_other_tables_if_one_table_has_a_single_replica(self):
         self.assertEqual(self.cli("table", "create", "scratch", "--replicas", "1").returncode, 0)
         self.addCleanup(self.cli, "table", "drop", "scratch", "--yes")
         self.cluster.kill(2)
@@ -110,7 +110,7 @@ class SafeToStop(WholeCluster):
         self.assertNotIn("restarting n3", rest)
         self.assertIn("Start or replace n2 first", self.cli("cluster", "rolling-restart", "--dry-run").stderr.decode())
 
-    def test_wrong_names_and_options_are_errors(self):
+    def test_unknown_node_names_and_invalid_options_are_refused(self):
         self.assertEqual([self.check(*words)[0] for words in (["n9"], ["machine:x"], ["n1", "--ignore-table", "x"], [], ["n1", "--wait", "soon"])],
                          [5, 5, 5, 2, 2])
         self.assertEqual([self.cli("cluster", "rolling-restart", *words).returncode for words in ([], ["--dry-run", "--from", "n9"])], [2, 5])

@@ -96,7 +96,7 @@ class SeveralCommonNames(WithCompanyCa):
             with Store(self.daemon.client_port, tls=self.root.context(self.root.issue("person", subject=subject))) as store:
                 self.assertEqual(store.hello(HelloRequest()).user, user, subject)
 
-    def test_revoking_a_user_name_stops_one_user_and_revoking_a_shared_common_name_stops_all(self):
+    def test_revoking_a_user_name_rejects_one_user_and_revoking_a_shared_common_name_rejects_all_its_users(self):
         self.start()
         dba, intern = (self.root.issue(name, subject="/DC=example/CN=Users/CN=" + name) for name in ("dba", "intern"))
         self.revoke("--name intern")
@@ -187,7 +187,7 @@ class Expiry(WithCompanyCa):
                 self.assertIn("the certificate '%s' expired on" % name, why)
         self.assertEqual([console_status(self.daemon, self.root.context(other), ticket) for ticket in tickets], [403, 403])
 
-    def test_in_mode_both_an_expired_certificate_makes_the_connection_anonymous(self):
+    def test_if_tls_is_optional_an_expired_certificate_makes_the_connection_anonymous(self):
         self.start(mode="both")
 
         def connect(moment):
@@ -197,7 +197,7 @@ class Expiry(WithCompanyCa):
         _, store = before_expiry(connect, 5, 20, 55)
         wait_until("no name", lambda: store.hello(HelloRequest()).user == "")
 
-    def test_an_idle_connection_is_closed_before_expiry_so_that_renewed_files_are_read(self):
+    def test_an_idle_connection_is_closed_before_its_certificate_expires_so_that_the_client_reloads_it(self):
         self.start()
 
         def connect(last_minute):
@@ -229,7 +229,7 @@ class Expiry(WithCompanyCa):
         before_expiry(restart, 12, 40, 100)
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
 
-    def test_no_longer_trusting_a_ca_invalidates_the_console_links_of_its_users(self):
+    def test_removing_a_trusted_ca_invalidates_the_console_links_of_its_users(self):
         old = Authority(self.workspace.file("old"), "old")
         bundle = self.root.bundle()
         without_old = read(bundle)
@@ -269,7 +269,7 @@ class RevocationLists(WithCompanyCa):
         many = self.root.revocation_list(["1%07X" % number for number in range(4095)], date_in(0))
         self.cannot("node-node1.pem", "cert revoke --crl " + many, "would have 4097 revocations, and the limit is 4096")
 
-    def test_an_older_forged_or_unrelated_list_lifts_no_revocation(self):
+    def test_an_outdated_forged_or_unrelated_crl_lifts_no_revocation(self):
         self.start()
         self.apply(["A1", "A2"], 5)
         self.assertIn("the cluster has a newer one, issued at 2020-01-05", self.apply(["A3"], 4))
@@ -291,7 +291,7 @@ class RevocationLists(WithCompanyCa):
         self.assertEqual(self.serials(), ["A2", "A3"])
         self.assertEqual([self.refusal(held), self.refusal(never)], [None, None])
 
-    def test_a_list_of_a_ca_with_several_common_names_revokes_its_certificates(self):
+    def test_the_crl_of_a_ca_with_several_common_names_revokes_its_certificates(self):
         self.start()
         issuing = self.intermediate("issuing", subject="/DC=example/CN=Services/CN=Issuing CA")
         thief = issuing.with_chain(issuing.issue("thief"))
@@ -306,7 +306,7 @@ class Renewals(WithUsers):
         self.assertEqual(code, 0, said)
         return sorted(os.path.basename(one["path"]) for one in json.loads(said.splitlines()[0])["renewed"]), said
 
-    def test_a_renewal_skips_a_revoked_client_unless_it_is_named(self):
+    def test_a_renewal_skips_a_revoked_client_unless_the_command_names_that_client(self):
         self.one_node("web", "thief", "named")
         self.does("admin", "cert revoke thief")
         self.does("admin", "cert revoke --name named")
@@ -320,7 +320,7 @@ class Renewals(WithUsers):
         self.does("thief", "put k v")
         self.assertIn("client-thief", self.renewed("--all")[0])
 
-    def test_a_renewal_asks_the_cluster_for_revocations_made_without_the_ca_directory(self):
+    def test_a_renewal_also_respects_revocations_that_only_the_cluster_has_recorded(self):
         self.one_node("thief")
         self.does("admin", "cluster alter --revoked=+serial:" + serial_of(self.workspace.file("keys/client-thief/client.crt")))
         self.assertEqual(self.renewed("--all", online=True)[0], ["client-admin", "node-node1.pem"])

@@ -129,7 +129,7 @@ class EachCall(WithUsers):
         self.assertIn("'read' may not read /metrics. An administrator can grant access with: ashlar cluster grant read status",
                       ask(daemon.http_port, "/metrics", tls=self.tls("read"))[2])
 
-    def test_the_user_is_the_whole_common_name_or_the_first_uri(self):
+    def test_the_user_name_is_the_whole_common_name_or_the_first_uri_of_the_certificate(self):
         own = Authority(self.workspace.file("own"))
         daemon = self.workspace.daemon(security__mode="required", security__bundle=own.bundle()).start()
         for name, names, user in [("Ann O'Neil", "", "Ann O'Neil"), ("a,b", "", ""), ("+web", "", ""), ("web\x01", "", ""),
@@ -282,7 +282,7 @@ class Tools(WithUsers):
         self.assertIn('"named_only":true', text)
 
 
-class Thieves(WithUsers):
+class StolenCertificates(WithUsers):
     GET = GetRequest(table="default", key=b"k")
 
     def test_a_revocation_applies_to_open_connections_on_all_nodes_and_survives_a_restart(self):
@@ -308,7 +308,7 @@ class Thieves(WithUsers):
         with Store(cluster.daemons[2].client_port, tls=stolen) as pardoned:
             pardoned.get(self.GET)
 
-    def test_an_unreachable_node_is_reported_and_can_get_the_revocation_in_its_configuration(self):
+    def test_a_node_that_misses_a_revocation_is_reported_and_can_be_given_it_in_its_configuration(self):
         cluster = self.three_nodes("web", "ann")
         cluster.pause(2)
         said = self.does("admin", "cert revoke web")
@@ -324,7 +324,7 @@ class Thieves(WithUsers):
             alone.process.send_signal(signal.SIGHUP)
             wait_until("the thief to be out", lambda: refusal_of(thief.get, self.GET))
 
-    def test_a_node_with_a_stolen_key_is_cut_off_unless_it_is_renewed_first(self):
+    def test_revoking_a_nodes_certificate_disconnects_the_node_unless_it_was_renewed_first(self):
         cluster = self.three_nodes()
         self.cannot("admin", "cert revoke n2",
                     "n2 would be cut off from the cluster. If only the node's private key was stolen, first run `ashlar cert renew n2`")
@@ -338,7 +338,7 @@ class Thieves(WithUsers):
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
         self.assertTrue(cluster.daemons[2].alive())
 
-    def test_certificates_of_a_company_ca_are_revoked_by_list_serial_number_and_name(self):
+    def test_certificates_of_a_company_ca_can_be_revoked_by_crl_by_serial_number_and_by_name(self):
         own = Authority(self.workspace.file("keys"))
         daemon = self.daemon = self.workspace.daemon(security__mode="required", security__bundle=own.bundle()).start()
         files = {name: own.issue(name, ends="20900101000000Z") for name in ("numbered", "named", "honest", "listed")}

@@ -6,7 +6,7 @@ import time
 import unittest
 
 from client import *  # noqa: F403
-from conversion import ThereAndBack, convert, fill, plugins_with, start_conversion
+from conversion import RoundTripConversion, convert, fill, plugins_with, start_conversion
 from harness import BUILD, UNHURRIED, Workspace
 from traffic import lost
 
@@ -17,11 +17,11 @@ def load_tests(_loader, cases, _pattern):
     return cases if os.environ.get("ASHLAR_ROCKSDB") == "1" else unittest.TestSuite()
 
 
-class Rolling(ThereAndBack, unittest.TestCase):
+class Rolling(RoundTripConversion, unittest.TestCase):
     engine, module = "rocksdb", ROCKSDB
 
 
-class Kills(unittest.TestCase):
+class KilledConversions(unittest.TestCase):
     def test_conversions_that_are_killed_at_random_moments_lose_nothing(self):
         workspace = self.enterContext(Workspace())
         daemon = workspace.daemon(plugins__directory=plugins_with(workspace, ROCKSDB), storage_engine__lsm__memtable_bytes="256KiB",

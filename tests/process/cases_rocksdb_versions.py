@@ -32,7 +32,7 @@ class Versions(unittest.TestCase):
             self.assertEqual(self.run_with(version, CHECK).returncode, verdict, version)
             self.assertEqual(self.run_with(version, "sh", "-c", condition).stdout, "0\n" if verdict else "1\n", version)
 
-    def test_a_version_that_can_lose_data_is_skipped_with_the_reason(self):
+    def test_the_build_skips_a_rocksdb_version_that_can_lose_data_and_says_why(self):
         build = self.workspace.file("build")
         done = self.run_with("8.3.2", "meson", "setup", build, "-Dbenchmarks=false")
         self.assertEqual(done.returncode, 0, done.stdout)

@@ -69,7 +69,7 @@ class Calls(WithSeats):
                 self.assertEqual({answer.context for answer in answers}, {found.context}, "the others learn what is there")
                 expected = found.context
 
-    def test_a_stale_context_changes_nothing_even_if_the_value_is_the_same_again(self):
+    def test_a_write_with_a_stale_context_fails_even_if_the_key_has_its_old_value_again(self):
         self.seats.put(b"stale", b"first")
         stale = self.seats.get(b"stale").context
         fresh = self.seats.put(b"stale", b"first", at=1, context=stale).context
@@ -84,7 +84,7 @@ class Calls(WithSeats):
         self.assertFalse(self.seats.put_if(b"stale", b"late", fresh).stored)
         self.assertEqual(self.seats.values(b"stale"), [])
 
-    def test_a_write_based_on_a_missing_key_fails_once_the_key_exists(self):
+    def test_a_write_with_the_context_of_a_missing_key_fails_once_the_key_exists(self):
         nothing = self.seats.get(b"free").context
         self.assertTrue(self.seats.put_if(b"free", b"ann", nothing, at=1).stored)
         self.assertFalse(self.seats.put_if(b"free", b"bob", nothing, at=2).stored)
@@ -124,7 +124,7 @@ class Calls(WithSeats):
         self.assertEqual(sorted((entry.key, [version.value for version in entry.values]) for entry in entries), [(key, [key]) for key in keys])
         self.assertEqual([self.seats.put_if(entries[0].key, b"next", entries[0].context).stored for _ in range(2)], [True, False])
 
-    def test_a_value_expires_and_the_next_value_has_a_higher_fencing_token(self):
+    def test_a_value_written_after_an_expired_value_has_a_higher_fencing_token(self):
         lasting = self.seats.put_if(b"lasting", b"ann", ttl_s=3600)
         self.assertAlmostEqual(self.seats.get(b"lasting").values[0].expires_us, lasting.written_us + 3600 * 10**6, delta=600 * 10**6)
         begun = time.time()
@@ -152,7 +152,7 @@ class Calls(WithSeats):
             self.assertIn("serial", failure.detail)
         self.assertEqual(self.seats.get(b"firm").values, before)
 
-    def test_a_table_with_weaker_consistency_levels_is_refused(self):
+    def test_a_serial_table_cannot_be_given_consistency_levels_below_quorum(self):
         for words, said in (("--read", "one"), "quorum|majority"), (("--write", "any"), "quorum|majority"):
             self.assertRegex(self.ok("table", "create", "weak", "--resolver", "serial", *words, code=1), said)
         self.assertRegex(self.ok("table", "alter", "seats", "--read", "one", code=1), "quorum|majority")
@@ -169,7 +169,7 @@ class Calls(WithSeats):
         with self.cluster.store(1) as store:
             self.assertEqual([(table.name, table.serial) for table in store.ring(RingRequest()).tables], [("seats", True)])
 
-    def test_key_explain_names_the_leader(self):
+    def test_the_key_explain_command_names_the_leader(self):
         self.seats.put(b"explained", b"value")
         first, second, third = self.seats.owners(b"explained")
         # Retry, because on a busy machine the leader may briefly be considered down.
@@ -185,7 +185,7 @@ class Calls(WithSeats):
         rivals.judge()
 
 
-class Repeats(WithSeats):
+class RetriedWrites(WithSeats):
     def test_a_retried_write_is_recognised_by_its_id_on_every_node_after_later_writes_and_restarts(self):
         won, lost, replaced, removed = (new_id() for _ in range(4))
         first = self.seats.put_if(b"again", b"ann", options=named(won))
@@ -243,7 +243,7 @@ class Repeats(WithSeats):
         self.assertEqual(self.seats.values(b"busy"), [b"79"])
 
 
-class Copies(WithSeats):
+class ExportsAndBackups(WithSeats):
     keys = [b"seat-%02d" % number for number in range(30)]
 
     def filled(self, table):

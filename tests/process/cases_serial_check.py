@@ -76,7 +76,7 @@ def has_order_by_trying_all(calls):
     return False
 
 
-class Check(unittest.TestCase):
+class LinearizabilityChecker(unittest.TestCase):
     def test_correct_histories_are_accepted(self):
         for name, calls in RIGHT.items():
             self.assertIsNone(why_wrong(calls), name)

@@ -25,7 +25,7 @@ class Leader(WithSeats):
         out.wait_served("at first")
         return out
 
-    def test_the_leader_is_replaced_when_it_hangs_and_does_no_harm_when_it_wakes(self):
+    def test_a_hung_leader_is_replaced_and_histories_stay_linearizable_when_it_resumes(self):
         rivals = self.rivals(b"hung")
         leader, second, _ = self.seats.owners(rivals.keys[0])
         for hung, other in (leader, second), (second, leader):
@@ -75,7 +75,7 @@ class Leader(WithSeats):
 
 
 class FullDisks(unittest.TestCase):
-    def test_one_full_disk_does_not_stop_writes_but_two_do_until_there_is_room(self):
+    def test_writes_succeed_with_one_full_disk_and_fail_with_two_until_space_is_freed(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
         cluster = Cluster(workspace, 3, storage_engine__lsm__disk_reserve_bytes="8 MiB", **WithSeats.settings)
@@ -137,7 +137,7 @@ class Changing(ChangingCluster):
         wait_until("its refill", lambda: table("verify").returncode == 0 and not self.cluster.standing(number, number).refilling_milli)
 
 
-class Moves(Changing):
+class MembershipChanges(Changing):
     def test_histories_stay_linearizable_while_a_node_joins_and_another_leaves(self):
         rivals = self.rivals()
         rivals.daemons.append(self.add_node("n4"))
@@ -181,7 +181,7 @@ class Disks(Changing):
         self.judge(rivals, third)
 
 
-class GivenUp(Changing):
+class ForceRemoval(Changing):
     nodes = 5
 
     def test_removing_one_dead_replica_works_but_removing_a_majority_needs_allow_lost_writes(self):
@@ -203,10 +203,10 @@ class GivenUp(Changing):
         self.judge(rivals, 0)
 
 
-class MajorityGivenUp(Changing):
+class ForceRemovalOfAMajority(Changing):
     nodes = 5
 
-    def test_after_removing_a_majority_of_replicas_the_table_serves_the_data_of_the_last_one(self):
+    def test_after_a_majority_of_replicas_is_removed_the_table_serves_the_data_of_the_surviving_replica(self):
         first = self.seats.put_if(b"last", b"ann")
         wait_until("all owners to have it", lambda: len({str(one.get("entry")) for one in self.seats.explain(b"last")["replicas"][:3]}) == 1)
         lost = [number for number in self.seats.owners(b"last") if number != 0][:2]

@@ -133,7 +133,7 @@ class Service(unittest.TestCase):
             self.assertEqual(made.returncode, 0, made.stderr)
         return "--tls-dir", "/root/keys/client-admin"
 
-    def test_key_files_are_refused_if_other_users_can_read_them(self):
+    def test_a_private_key_that_other_users_can_read_is_refused(self):
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
         self.machine("install", "-o", "ashlar", "-m", "600", "/root/keys/node-machine.pem", own)
         self.secured(own)
@@ -146,7 +146,7 @@ class Service(unittest.TestCase):
         wait_until("what to do in the status", lambda: "`chmod 0600 %s`" % own in self.service_status())
         self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
-    def test_keys_installed_by_root_are_given_to_the_service_user(self):
+    def test_certificate_files_installed_by_root_become_owned_by_the_service_user(self):
         """At a start and at a reload, systemd makes the service user the owner of the certificate file. A file outside /etc/ashlar keeps its
         owner, because other programs may share it."""
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
@@ -182,7 +182,7 @@ class Service(unittest.TestCase):
                                  (user + "\n") * 3)
                 self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
-    def test_key_files_may_be_a_systemd_credential(self):
+    def test_the_certificate_file_may_be_a_systemd_credential(self):
         client = self.client_with_keys()
         credential = "LoadCredential=node.pem:/root/keys/node-machine.pem"
         tried = self.machine("systemd-run", "--wait", "--pipe", "--property=User=ashlar", "--property=" + credential,
@@ -196,7 +196,7 @@ class Service(unittest.TestCase):
         self.assertEqual(self.machine("systemctl", "reload", "ashlard").returncode, 0, self.service_status())
         self.assertEqual(self.ashlar(*client, "get", "k").stdout, "v")
 
-    def test_key_files_of_another_ca_work_for_the_local_cli_and_the_health_check(self):
+    def test_the_local_cli_and_the_health_check_work_with_an_expired_server_certificate_of_another_ca(self):
         """The node's certificate has expired and is valid only for servers. The local CLI and the health check must still work, because a failed
         health check causes a restart, which would not fix the certificate."""
         with tempfile.TemporaryDirectory() as folder:
@@ -240,7 +240,7 @@ class Service(unittest.TestCase):
     def test_installed_service_starts_after_the_clock_is_synchronised(self):
         self.assertLess({"time-set.target", "time-sync.target"}, set(self.fact("After").split()))
 
-    def test_a_reload_needs_no_kill_program(self):
+    def test_a_reload_works_if_the_kill_program_is_not_installed(self):
         self.start()
         self.configure("limits:\n  idle_timeout: 8 min\n")
         # Hide /usr/bin/kill. It belongs to the package procps, which may not be installed.
@@ -271,7 +271,7 @@ class Service(unittest.TestCase):
         self.lay("ln -s /data/ashlar /var/lib/ashlar")
         self.refused("the data directory /var/lib/ashlar is a dangling symbolic link")
 
-    def test_wrongly_owned_data_files_are_given_to_the_service_user(self):
+    def test_data_files_with_the_wrong_owner_become_owned_by_the_service_user(self):
         self.start()
         self.serves()
         self.machine("systemctl", "stop", "ashlard")
@@ -324,13 +324,13 @@ class Service(unittest.TestCase):
         self.configure("limits:\n  no_such_thing: 3\n")
         self.refused(CONFIG + ":2: unknown setting limits.no_such_thing")
 
-    def test_a_taken_port_is_reported(self):
+    def test_a_port_that_is_already_in_use_is_reported(self):
         self.machine("systemd-run", "--unit=taker", "python3", "-m", "http.server", "--bind", "127.0.0.1", "7311")
         self.addCleanup(self.machine, "systemctl", "stop", "taker")
         wait_until("the other server", lambda: ":7311" in self.machine("ss", "--listening", "--tcp", "--numeric").stdout)
         self.refused("127.0.0.1:7311")
 
-    def test_when_a_start_fails_for_a_transient_reason_it_is_retried(self):
+    def test_a_start_that_fails_for_a_transient_reason_is_retried(self):
         self.drop_in("RestartSec=100ms\n")
         self.configure("listen:\n  clients: 10.9.9.9:7311\n  insecure_without_tls: yes-i-know\n")
         self.machine("systemctl", "start", "--no-block", "ashlard")

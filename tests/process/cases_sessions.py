@@ -42,7 +42,7 @@ with app.test_request_context(headers={"Cookie": "session=" + sys.argv[1]}):
     app.process_response(flask.Response())
 """]
 
-    def test_without_refresh_only_a_change_restarts_the_lifetime(self):
+    def test_if_session_refresh_is_off_only_a_change_restarts_the_session_lifetime(self):
         with mock.patch.dict(self.app.config, SESSION_REFRESH_EACH_REQUEST=False):
             ann = self.near_its_end()
             self.request(ann)
@@ -56,7 +56,7 @@ with app.test_request_context(headers={"Cookie": "session=" + sys.argv[1]}):
             self.request(ann)
         self.assertEqual(self.life_of(ann), 600)
 
-    def test_a_slow_request_keeps_the_cookie_permanent(self):
+    def test_a_session_made_permanent_by_a_concurrent_request_stays_permanent_after_a_slow_request(self):
         ann = self.visitor(add="name")
         self.assertNotIn("Expires", ann["set"])
         slow = self.client(ann)
@@ -216,7 +216,7 @@ store.load(process.argv[1], (why, session) => {
         time.sleep(0.1)
         self.assertEqual(self.request(ann), {})
 
-    def test_all_length_and_clear_affect_only_live_express_sessions(self):
+    def test_the_methods_all_length_and_clear_affect_only_live_express_sessions(self):
         def store(call):
             return json.loads(self.ask({}, "/store/" + call))
         store("clear")
@@ -248,4 +248,4 @@ class ExpressResaves(Express):
 
     resave = "true"
     test_a_node_can_be_killed_without_losing_a_session = test_the_example_of_the_readme_works = None
-    test_the_released_library_can_read_and_change_the_same_sessions = test_all_length_and_clear_affect_only_live_express_sessions = None
+    test_the_released_library_can_read_and_change_the_same_sessions = test_the_methods_all_length_and_clear_affect_only_live_express_sessions = None

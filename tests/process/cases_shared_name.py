@@ -20,7 +20,7 @@ WITH_HOSTS = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts &&
 FIRST, MEMBER = "127.0.0.2", "127.0.0.4"
 
 
-class SharedName(unittest.TestCase):
+class SharedHostName(unittest.TestCase):
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
@@ -74,7 +74,7 @@ class SharedName(unittest.TestCase):
         wait_until("the check", lambda: b"not safe to stop" in self.ashlar("node", "safe-to-stop", "member").stderr)
         self.assert_the_library_reaches_the_member(timeout_ms=30000)
 
-    def test_a_job_goes_to_every_address_but_ipv4_and_ipv6_count_as_one_node(self):
+    def test_an_admin_job_runs_at_every_address_of_a_host_name_but_only_once_on_a_dual_stack_node(self):
         self.assertIn(b"ashlar.test:%d at %s (Connection refused)" % (self.ports[1], FIRST.encode()), self.ashlar("scrub").stderr)
         done = self.ashlar("scrub", host="both.test")
         self.assertEqual(done.returncode, 0, done.stderr)

@@ -110,7 +110,7 @@ class Signals(unittest.TestCase):
         self.assertGreater(len(said), 4096, "the pipe was full")
         self.assertEqual(daemon.terminate(), 0)
 
-    def test_of_two_nodes_started_together_on_one_port_one_is_refused_at_once(self):
+    def test_if_two_nodes_start_on_the_same_port_one_fails_before_loading_its_data(self):
         """The conflict must be found before either node has loaded its data and begun to listen."""
         endpoint = "127.0.0.1:%d" % closed_port()
         first = self.workspace.daemon("first", listen__clients=endpoint).start()

@@ -125,7 +125,7 @@ class ThreeNodes(unittest.TestCase):
             wait_until("the stall to be named", lambda: during_pause(self.cluster.daemons[1], get).wait_cause == "stall")
         self.assertIn("stalled node n2", [row["waited_for"] for row in self.cli.json("slow", "-t", "stalls")[1]["groups"]])
 
-    def test_only_a_sampled_trace_gets_the_timing_of_a_fast_request(self):
+    def test_a_fast_request_reports_its_timing_only_if_its_trace_is_sampled(self):
         self.table("traced")
         self.assertEqual(self.cli("table", "alter", "traced", "--slow-ms", "0").returncode, 0)
         parent = "00-%s-00f067aa0ba902b7-01" % TRACE
@@ -164,14 +164,14 @@ class PausedCoordinator(unittest.TestCase):
                 counters = {fact.name: fact.text for fact in operator.status(admin.StatusRequest(counters=True)).counters}
             self.assertEqual(counters["request_client_p99_us"], "0", "the latency that paces background work has no part of the pause")
 
-    def test_a_pause_counts_in_the_latency_metric_but_not_in_the_pacing_of_background_work(self):
+    def test_a_process_pause_counts_in_the_latency_metric_but_does_not_throttle_background_work(self):
         self.check()
 
-    def test_a_pause_is_accounted_for_in_the_same_way_with_io_threads(self):
+    def test_with_io_threads_a_process_pause_counts_in_the_latency_metric_but_does_not_throttle_background_work(self):
         self.check(threads__io=1)
 
 
-class Keys(WithTickets):
+class KeyVisibility(WithTickets):
     def setUp(self):
         super().setUp()
         self.one_node("ann", "auditor", "shop", limits__handshake_timeout="1 h")

@@ -43,7 +43,7 @@ class SqliteCopy(unittest.TestCase):
     def is_current(self):
         return dict(self.sql("SELECT key, value FROM live")) == {one.key_bytes: one.value for one in self.table.scan()}
 
-    def test_the_example_is_killed_and_resumes_without_a_snapshot(self):
+    def test_the_example_resumes_without_a_snapshot_after_it_is_killed(self):
         self.assertEqual(self.catch_up(), "")
         self.assertTrue(self.is_current())
         self.sql("INSERT INTO entries VALUES ('a snapshot would delete this', '', 1e10, 0)")

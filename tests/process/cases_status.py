@@ -6,7 +6,7 @@ from cluster import WholeCluster
 from harness import Cli, wait_until
 
 
-class Verdict(WholeCluster):
+class HealthSummary(WholeCluster):
     def setUp(self):
         super().setUp()
         self.cli = Cli(self.cluster.daemons[0])
@@ -14,7 +14,7 @@ class Verdict(WholeCluster):
     def status(self):
         return self.cli.json("status")
 
-    def test_a_peer_port_is_distinguished_from_an_unreachable_port(self):
+    def test_the_error_for_connecting_to_a_peer_port_differs_from_that_for_an_unreachable_port(self):
         node = self.cluster.layout["nodes"][0]
         for road in ("peers", "background"):
             for words, setting in ((["get", "k", "-e", node[road]], "listen.clients"), (["table", "list", "--admin", node[road]], "listen.admin")):

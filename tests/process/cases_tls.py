@@ -53,7 +53,7 @@ class Required(unittest.TestCase):
         self.assertEqual(refused.exception.error_code, constants.ERROR_NOT_AUTHORIZED)
         return refused.exception.detail
 
-    def test_a_client_with_a_certificate_stores_and_reads(self):
+    def test_a_client_with_a_certificate_can_write_and_read(self):
         for protocol in "binary", "compact":
             with Store(self.daemon.client_port, protocol, tls=self.authority.context(self.shop)) as store:
                 for size in 1, 9000:
@@ -135,7 +135,7 @@ class Required(unittest.TestCase):
             # Linux pipes a core dump to its handler regardless of the limit, unless the limit is 1.
             self.assertRegex(limits.read(), r"Max core file size +1 ")
 
-    def test_an_operator_with_a_certificate_is_served(self):
+    def test_the_admin_port_serves_only_clients_with_a_certificate(self):
         with Operator(self.daemon.admin_port, tls=self.authority.context(self.shop)) as operator:
             self.assertEqual(operator.status(admin.StatusRequest()).name, "node1")
         with self.assertRaises(StoreError), Operator(self.daemon.admin_port) as operator:
@@ -145,7 +145,7 @@ class Required(unittest.TestCase):
         self.assertIn("this port requires TLS", self.refusal())
         self.assertIn("this port requires TLS", self.refusal(protocol="compact"))
 
-    def test_a_refusal_arrives_despite_a_long_request_and_ends_the_connection(self):
+    def test_a_rejected_client_that_sends_a_large_request_gets_the_error_before_the_connection_closes(self):
         call = binary_call("put", bytes(1 << 20))
         connection = raw_connection(self.daemon.client_port)
         connection.sendall(frame(call) + frame(call))
@@ -179,7 +179,7 @@ class Required(unittest.TestCase):
         self.assertEqual(daemon.terminate(), 0)
         self.assertEqual(len(re.findall(r"warning connection from 127\.0\.0\.1 to", daemon.log())), 1, daemon.log())
 
-    def test_health_needs_only_tls_but_metrics_need_a_certificate(self):
+    def test_the_health_page_needs_only_tls_but_the_metrics_page_needs_a_client_certificate(self):
         port = self.daemon.http_port
         nobody, shop = self.authority.context(), self.authority.context(self.shop)
         self.assertEqual(ask(port, "/health", tls=nobody)[0], 200)
@@ -222,7 +222,7 @@ class Modes(unittest.TestCase):
         daemon.settings["limits.handshake_timeout"] = timeout
         self.reload(daemon, "the configuration was reloaded")
 
-    def test_in_mode_both_clients_may_connect_with_or_without_tls(self):
+    def test_if_tls_is_optional_clients_may_connect_with_or_without_it(self):
         daemon = self.node(security__mode="both", security__bundle=self.authority.bundle(),
                            listen__http="127.0.0.1:0").start()
         for tls in None, self.authority.context(), self.shop:
@@ -230,7 +230,7 @@ class Modes(unittest.TestCase):
                 read_key(store)
             self.assertEqual(ask(daemon.http_port, "/metrics", tls=tls)[0], 200)
 
-    def test_in_mode_off_a_tls_client_gets_a_tls_alert_and_the_log_names_the_setting(self):
+    def test_if_tls_is_off_a_tls_client_gets_an_alert_and_the_log_names_the_setting(self):
         daemon = self.node().start()
         for port in daemon.client_port, daemon.admin_port:
             with self.assertRaisesRegex(ssl.SSLError, "(?i)alert protocol version"):
@@ -294,7 +294,7 @@ class Modes(unittest.TestCase):
             self.assertEqual(status.health, 2, "HEALTH_WARNING")
             self.assertEqual(status.security, admin.SecurityStatus("both", int(soon), 1, 1, []))
 
-    def test_a_start_refuses_an_unsuitable_bundle_and_names_the_remedy(self):
+    def test_a_node_refuses_to_start_with_an_unsuitable_certificate_bundle_and_names_the_remedy(self):
         good = self.authority.bundle()
         for settings, reason in (
                 ({"security.bundle": ""}, "ashlar cert node"),
@@ -413,7 +413,7 @@ class Modes(unittest.TestCase):
         with Operator(daemon.admin_port, tls=self.shop) as operator:
             return operator.status(admin.StatusRequest(**wanted))
 
-    def test_an_unfinished_handshake_times_out_and_keeps_nobody_out(self):
+    def test_unfinished_handshakes_time_out_and_do_not_block_other_clients(self):
         daemon = self.node(security__mode="required", security__bundle=self.authority.bundle()).start()
         hello = client_hello(self.authority)
         # Open more connections than one address may have in the handshake at once.

@@ -150,7 +150,7 @@ class Nodes(UnderLoad):
         with Operator(node.admin_port, tls=tls) as operator:
             return operator.status(admin.StatusRequest()).problem
 
-    def test_a_node_with_tls_reports_that_the_cluster_has_none(self):
+    def test_a_node_with_tls_reports_that_the_cluster_it_tries_to_join_uses_plaintext(self):
         cluster = SecureCluster(self.workspace, "off", **SETTINGS).start()
         own = Authority(self.workspace.file("own"), cluster.name)
         secured = cluster.newcomer("secured", cluster__initial_size=3, security__mode="required", security__bundle=own.bundle("secured")).start()

@@ -40,27 +40,27 @@ class Workloads(unittest.TestCase):
             self.assertGreater(result["closed"]["resident_bytes"], 0)
             self.assertEqual((result["fixed"]["requests"], result["fixed"]["failed"]), (1, 0))
 
-    def test_one_node_beside_redis(self):
+    def test_ycsb_compares_one_node_with_redis(self):
         self.check_pair("ashlar", "redis", shutil.which("valkey-server") or shutil.which("redis-server"))
 
-    def test_three_nodes_beside_etcd(self):
+    def test_ycsb_compares_three_nodes_with_etcd(self):
         self.check_pair("ashlar3", "etcd", shutil.which("etcd"))
 
-    def test_steady_compares_two_sizes(self):
+    def test_the_steady_state_benchmark_compares_two_data_sizes(self):
         ran = run("workloads/steady.py", *TINY, "--parts", "large", "--baseline-keys", "100", "--ttl", "1h")
         self.assertEqual(ran.returncode, 0, ran.stderr)
         self.assertIn("300 keys / 100 keys, CPU per request: ", ran.stdout)
         self.assertIn("300 keys / 100 keys, p99: ", ran.stdout)
         self.assertEqual(ran.stdout.count(", 0 failed"), 2)
 
-    def test_a_run_that_misses_values_is_not_a_result(self):
+    def test_a_benchmark_run_that_finds_values_missing_is_reported_as_invalid(self):
         ran = run("workloads/steady.py", *TINY, "--json", "--parts", "large", "--ttl", "1s", "--settle", "0", "--rate", "100", "--seconds", "2",
                   "--baseline-keys", "0")
         document = json.loads(ran.stdout)
         self.assertEqual((ran.returncode, document["valid"], document["runs"]), (1, False, []))
         self.assertRegex(ran.stderr, r"not a valid result: .* values were (absent|missing)")
 
-    def test_targets_runs_one_part(self):
+    def test_the_targets_benchmark_runs_only_the_selected_part(self):
         document = self.document("targets/targets.py", "--parts", "synced", "--keys", "300", "--seconds", "1")
         self.assertEqual([(row["part"], row["target"]) for row in document["targets"]], [("synced", 1.2)])
 
@@ -71,19 +71,19 @@ class Workloads(unittest.TestCase):
         self.assertEqual(ran.returncode, 0, ran.stderr)
         return json.loads(ran.stdout)
 
-    def test_cold_measures_gets_and_overwrites_within_a_memory_limit(self):
+    def test_the_cold_cache_benchmark_measures_gets_and_overwrites_within_a_memory_limit(self):
         store = self.in_a_cgroup("workloads/cold.py", "--stores", "ashlar")["stores"]["ashlar"]
         self.assertGreater(store["gets"]["values_checked"], 0)
         self.assertGreater(store["overwrites"]["requests"], 0)
 
-    def test_endurance_records_and_draws_each_minute(self):
+    def test_the_endurance_benchmark_records_and_plots_a_sample_for_each_minute(self):
         with tempfile.NamedTemporaryFile(suffix=".svg") as chart:
             document = self.in_a_cgroup("workloads/endurance.py", "--minutes", "2", "--rate", "1", "--chart", chart.name)
             lines = ElementTree.parse(chart.name).findall(".//{*}polyline")
         self.assertEqual([one["minute"] for one in document["minutes"]], [1, 2])
         self.assertEqual([len(line.get("points").split()) for line in lines], [2] * 6)
 
-    def test_the_comparison_with_an_earlier_build_is_rejected(self):
+    def test_tools_bench_rejects_the_removed_earlier_option(self):
         ran = subprocess.run([os.path.join(ROOT, "tools", "bench"), "--earlier", BUILD], capture_output=True, text=True, timeout=PATIENCE_S)
         self.assertEqual(ran.returncode, 2)
         self.assertRegex(ran.stderr, r"\Atools/bench: --earlier has been removed[^\n]*\n\Z")

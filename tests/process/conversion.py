@@ -79,7 +79,7 @@ class Writers:
             thread.join()
 
 
-class ThereAndBack:
+class RoundTripConversion:
     """Converts three nodes from lsm to `engine` and back. A subclass sets `engine`, and `module`, which is the file of its plugin."""
 
     long = True
@@ -146,7 +146,7 @@ class ThereAndBack:
     def expected(self, writers):
         return {table: self.stored[table] + writers.acknowledged[table] for table in self.tables}
 
-    def test_a_rolling_conversion_loses_nothing_and_a_backup_of_the_mixed_cluster_restores(self):
+    def test_a_rolling_engine_conversion_loses_no_data_and_a_backup_taken_midway_can_be_restored(self):
         identities = [status.node for status in self.cluster.statuses()]
         logging.getLogger("thrift").setLevel(logging.CRITICAL)  # Thrift would log every connection that a stopped node refuses.
         writers = Writers(self.cluster, self.tables)

@@ -45,7 +45,7 @@ class KeptAtLogin:
             self.request(ann, login=True, add="user", wait=meanwhile)
             self.assertEqual([self.request(one) for one in (ann, other, old)], [{first: "x", "street": "x", "user": "x"}] * 2 + [{}])
 
-    def test_a_slow_change_of_the_session_id_does_not_get_the_keys_of_another_login(self):
+    def test_a_slow_login_does_not_get_the_keys_that_a_concurrent_login_has_stored(self):
         ann = self.visitor(add="cart")
         slow = self.client(ann)
         self.request(slow, login=True, wait=lambda: self.request(ann, login=True, add="user"))
@@ -76,13 +76,13 @@ class KeptAtLogin:
 class OwnCookie:
     """Cases for the adapters that choose the session ID themselves."""
 
-    def test_what_is_stored_after_a_logout_goes_into_a_new_session(self):
+    def test_data_stored_after_a_logout_goes_into_a_new_session(self):
         ann = self.visitor(add="user")
         copy = self.client(ann)
         self.request(self.client(ann), add="cart", wait=lambda: self.request(ann, end=True, then="message"))
         self.assertEqual((self.request(ann), self.request(copy)), ({"message": "x"}, {}))
 
-    def test_a_slow_request_does_not_carry_an_ended_session_to_a_new_id(self):
+    def test_a_login_that_overlaps_a_logout_does_not_copy_the_ended_session(self):
         ann = self.visitor(add="user")
         slow = self.client(ann)
         self.request(slow, login=True, add="cart", wait=lambda: self.request(ann, end=True))
@@ -101,7 +101,7 @@ class OwnCookie:
         self.request(ann, add="user")
         self.assertEqual((self.request(ann), self.request(copy)), ({"user": "x"}, {}))
 
-    def test_a_slow_change_reaches_the_new_id_of_an_emptied_session_but_the_old_cookie_stays_invalid(self):
+    def test_a_slow_write_follows_an_emptied_session_to_its_new_id_but_the_old_cookie_stays_invalid(self):
         ann = self.visitor(add="user", value="ann")
         slow = self.client(ann)
 
@@ -113,7 +113,7 @@ class OwnCookie:
         self.request(slow, add="cart", wait=meanwhile)
         self.assertEqual((slow["set"], self.request(slow), self.request(ann)), ("", {}, {"user": "bob", "cart": "x"}))
 
-    def test_a_slow_change_from_before_a_logout_does_not_reach_a_later_login(self):
+    def test_a_slow_write_that_began_before_a_logout_does_not_affect_a_later_login(self):
         for key, login in ("user", False), ("cart", True):
             ann = self.visitor(add="user", value="ann")
             self.request(self.client(ann), add=key, wait=lambda: [self.request(ann, remove="user"), self.request(ann, login=login, add="user", value="bob")])

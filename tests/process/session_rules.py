@@ -72,7 +72,7 @@ class Framework:
         self.request(self.client(ann), add="user", value="refreshed", wait=lambda: self.request(ann, remove="user"))
         self.assertEqual(self.request(ann), {"name": "x"})
 
-    def test_removed_keys_take_little_room_and_stay_removed(self):
+    def test_tombstones_of_removed_keys_are_limited_in_size_and_the_keys_stay_removed(self):
         ann = self.visitor(add="name")
         self.request(ann, add="user")
         before, last = self.stored(ann), "user"
@@ -125,7 +125,7 @@ class Framework:
         self.assertEqual(self.request(self.client(other)), {})
         self.assertEqual(len(self.table.get(self.name_of(other)).siblings), 1, "the mark is settled, and lives as long as what stood beside it")
 
-    def test_only_a_change_or_the_passing_of_a_quarter_of_the_lifetime_causes_a_write(self):
+    def test_an_unchanged_session_is_not_written_until_a_quarter_of_its_lifetime_has_passed(self):
         ann = self.visitor(add="name")
         written = self.stored(ann)
         self.assertAlmostEqual((written.expires - written.written).total_seconds(), 1.25 * 3600, delta=5)
@@ -198,7 +198,7 @@ class OwnLifetime:
                 self.request(self.client(ann), **slow, wait=lambda: self.request(ann, life=life))
                 self.assertEqual(self.life_of(ann), 1.25 * life, slow)
 
-    def test_of_two_concurrent_lifetimes_the_later_change_wins(self):
+    def test_of_two_concurrent_changes_to_the_session_lifetime_the_later_one_wins(self):
         ann = self.visitor(add="name")
         before = self.stored(ann)
         self.request(ann, life=480)
@@ -206,7 +206,7 @@ class OwnLifetime:
         self.assertEqual(self.request(ann)["name"], "x")
         self.assertEqual(self.life_of(ann), 600)
 
-    def test_a_lifetime_in_the_past_ends_the_session(self):
+    def test_an_expiry_time_in_the_past_ends_the_session(self):
         ann = self.visitor(add="name")
         other = self.client(ann)
         self.request(ann, life=-60)

@@ -27,10 +27,10 @@ class Names(unittest.TestCase):
         self.assertTrue(selection["unit kernel"] and selection["unit features"])
         self.assertEqual(CATALOGUE.select(["tests/unit/kit"]), {"unit kit": None})
 
-    def test_a_script_selects_the_test_that_runs_it(self) -> None:
+    def test_the_path_of_a_script_selects_the_test_that_runs_it(self) -> None:
         self.assertEqual(CATALOGUE.select(["tests/house/links.py"]), {"house links": None})
 
-    def test_a_class_does_not_select_another_whose_name_it_is_a_prefix_of(self) -> None:
+    def test_a_class_name_does_not_select_other_classes_that_begin_with_it(self) -> None:
         cases = CATALOGUE.select(["cases_restarts.UnderLoad"])["process"] or ()
         self.assertEqual({case.rpartition(".")[0] for case in cases}, {"cases_restarts.UnderLoad"})
 
@@ -63,7 +63,7 @@ class Names(unittest.TestCase):
             with self.subTest(name), self.assertRaisesRegex(UnknownName, advice):
                 CATALOGUE.select([name])
 
-    def test_the_quick_set_is_a_part_of_what_ci_runs(self) -> None:
+    def test_ci_runs_every_test_of_the_quick_set(self) -> None:
         self.assertLess(CATALOGUE.select(quick_set()[0]).keys(), CATALOGUE.regular().keys())
 
 
