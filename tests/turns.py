@@ -10,6 +10,7 @@ sources in any clone on this machine. The latest changes are those since the com
 since the last commit that is at least 12 hours older than HEAD.
 """
 import os
+import signal
 import subprocess
 import sys
 
@@ -59,6 +60,7 @@ def touched() -> list[str]:
 
 
 def main() -> None:
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # End quietly if the reader closes the pipe, as `head` does.
     if sys.argv[1:2] == ["--done"]:
         return None if sys.argv[2] in ON_REQUEST else passed.remember(key(sys.argv[2]))
     changed = touched()
