@@ -1,0 +1,4 @@
+package org.ashlar.client;
+
+/** An error that a node has returned. {@code retryAfter} is 0 and {@code timing} is null unless the node has reported them. */
+record NodeError(ErrorCode code, String detail, long retryAfter, boolean mayBeApplied, Timing timing) {}

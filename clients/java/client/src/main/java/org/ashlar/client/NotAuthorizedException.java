@@ -1,0 +1,10 @@
+package org.ashlar.client;
+
+/** The client lacks a permission or a certificate. The message says which. */
+public final class NotAuthorizedException extends RejectedException {
+    private static final long serialVersionUID = 1;
+
+    NotAuthorizedException(String reason, Throwable cause) {
+        super(ErrorCode.NOT_AUTHORIZED, reason, cause);
+    }
+}

@@ -1,0 +1,20 @@
+package org.ashlar.client;
+
+/** The request was refused and nothing was written. Retrying it unchanged will not help. */
+public sealed class RejectedException extends AshlarException
+        permits KeyTakenException, NotANumberException, NotAuthorizedException, OutOfBoundsException, OverflowException {
+    private static final long serialVersionUID = 1;
+
+    RejectedException(String reason) {
+        this(ErrorCode.INVALID_REQUEST, reason, null);
+    }
+
+    RejectedException(ErrorCode code, String reason, Throwable cause) {
+        super(code, "", reason, cause);
+    }
+
+    /** Whether others have added too many siblings since the read. The write can then succeed after a new read. */
+    boolean isAboutTooManySiblings() {
+        return code() == ErrorCode.INVALID_REQUEST && reason.contains(" siblings");
+    }
+}

@@ -1,0 +1,10 @@
+package org.ashlar.client;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+
+/** The validated options of a store. The timeout is in nanoseconds, and {@code tls} is null for plaintext. */
+record Settings(List<Address> seeds, long timeout, Consistency consistency, String datacentre, int connections,
+        Supplier<SSLContext> tls, Map<String, String> addresses) {}

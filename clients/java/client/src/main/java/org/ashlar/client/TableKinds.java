@@ -1,0 +1,79 @@
+package org.ashlar.client;
+
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** What the store has learnt about tables, which decides how their writes are sent and whether they can be retried. */
+final class TableKinds {
+    /** How long writes skip the read of the causal context after that read was denied. */
+    private static final long UNREADABLE_TIME = 60 * Time.SECOND;
+
+    private final Map<String, Boolean> lastWriteWins = new ConcurrentHashMap<>(); // It has each table that has been read.
+    private final Set<String> serial = ConcurrentHashMap.newKeySet();
+    private final Map<String, Long> unreadableUntil = new ConcurrentHashMap<>();
+
+    boolean hasBeenRead(String table) {
+        return lastWriteWins.containsKey(table);
+    }
+
+    /** This may be wrongly false until the table has been read. */
+    boolean isSerial(String table) {
+        return serial.contains(table);
+    }
+
+    void recordRead(String table, Response read) {
+        if (read.isSerial != isSerial(table)) {
+            if (read.isSerial) {
+                serial.add(table);
+            } else {
+                serial.remove(table);
+            }
+        }
+        Boolean known = lastWriteWins.get(table);
+        if (known == null || read.isLastWriteWins && !known) { // It stays true, because nodes of older releases do not report it.
+            lastWriteWins.put(table, read.isLastWriteWins);
+        }
+    }
+
+    /** A table that is known only from a read is kept, because it may be too new to be in either ring. */
+    void adoptRing(RingResponse before, RingResponse now) {
+        Set<String> current = new HashSet<>();
+        for (RingResponse.TableInfo table : now.tables) {
+            if (table.isSerial()) {
+                current.add(table.name());
+            }
+        }
+        serial.addAll(current);
+        for (RingResponse.TableInfo table : before.tables) {
+            if (table.isSerial() && !current.contains(table.name())) {
+                serial.remove(table.name());
+            }
+        }
+    }
+
+    boolean isUnreadable(String table) {
+        Long until = unreadableUntil.get(table);
+        return until != null && Time.now() < until;
+    }
+
+    void recordDeniedRead(String table) {
+        unreadableUntil.put(table, Time.now() + UNREADABLE_TIME);
+    }
+
+    /** The client may later be granted both permissions at once, so its next write reads first again. */
+    void recordDeniedWrite(String table) {
+        unreadableUntil.remove(table);
+    }
+
+    /** Returns why a write that may have been applied must not be retried, or null if a retry is safe. */
+    String retryHazard(Request write) {
+        if (isSerial(write.table)) {
+            return null; // A serial table never applies a write twice.
+        } else if (lastWriteWins.getOrDefault(write.table, false)) {
+            return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value";
+        }
+        return write.overwrites ? "it was not retried, because without the read permission a retry could overwrite a newer value" : null;
+    }
+}

@@ -1,0 +1,10 @@
+package org.ashlar.client;
+
+/** Nothing was written. The same call may succeed later. */
+public final class UnavailableException extends AshlarException {
+    private static final long serialVersionUID = 1;
+
+    UnavailableException(ErrorCode code, String reason, Throwable cause) {
+        super(code, "", reason, cause);
+    }
+}
