@@ -19,6 +19,12 @@ const (
 	adminPause          = 100 * time.Millisecond // the pause between two rounds of attempts
 )
 
+// releasedWithoutExpiry has the bundled resolvers whose values never expire. Nodes before 0.9.0 would create such a table with a TTL, and
+// its CRDTs would ignore the TTL.
+var releasedWithoutExpiry = map[string]bool{"crdt": true}
+
+const ttlCheckSince = 8 // the first API version in which a node refuses such a table itself
+
 // NewTable holds the settings for CreateTable.
 type NewTable struct {
 	Resolver string // the conflict resolver, such as "crdt" or "serial"; defaults to the nodes' setting
@@ -49,9 +55,12 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 	case time.Duration(how.TTL)%time.Second != 0:
 		return false, rejected("the TTL of a table must be a whole number of seconds, not %v: round it up to %ds",
 			time.Duration(how.TTL), time.Duration(how.TTL)/time.Second+1)
-	case how.Resolver == crdt && how.TTL > 0:
-		return false, s.refuseCrdtTTL(l, name)
-	case c.memory != nil:
+	case how.TTL > 0 && releasedWithoutExpiry[how.Resolver]:
+		if may, err := s.mayCreateWithTTL(l, name); !may {
+			return false, err
+		}
+	}
+	if c.memory != nil {
 		return c.memory.createTable(name, how)
 	}
 	names, timeout := c.adminPorts(how.Admin), l.left()
@@ -93,15 +102,18 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 	}
 }
 
-// refuseCrdtTTL refuses a new CRDT table with a TTL, which its counters would ignore. It returns nil if such a table exists already, so
-// that an application that creates the table at every start still starts.
-func (s *Store) refuseCrdtTTL(l *limit, name string) error {
-	_, err := s.Table(name).readContext(l, "-")
-	if errors.Is(err, ErrRejected) {
-		return rejected("table %s was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. "+
+// mayCreateWithTTL handles the creation of a CRDT table with a TTL, which nodes before 0.9.0 allowed. It reports whether to send the request
+// to a node. If the table exists already, it returns false without an error, so that an application that creates the table at every start
+// keeps working. Otherwise it returns ErrRejected if a node is too old to refuse the table itself.
+func (s *Store) mayCreateWithTTL(l *limit, name string) (bool, error) {
+	if _, err := s.Table(name).readContext(l, "-"); !errors.Is(err, ErrRejected) {
+		return false, err
+	}
+	if s.caller.hasNodeBefore(ttlCheckSince) {
+		return false, rejected("table %s was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. "+
 			"Leave out the TTL, or keep counters that must expire in a serial table", name)
 	}
-	return err
+	return true, nil
 }
 
 func (c *caller) adminPorts(given string) (out []*node) {

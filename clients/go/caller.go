@@ -374,6 +374,16 @@ func (c *caller) othersAreWell() bool {
 	return false
 }
 
+// hasNodeBefore reports whether any node has reported an earlier API version. A node that the client has never connected to does not count.
+func (c *caller) hasNodeBefore(version int32) bool {
+	for _, one := range c.ring.Load().nodes {
+		if reported := one.version.Load(); reported != 0 && reported < version {
+			return true
+		}
+	}
+	return false
+}
+
 // knowsOne reports whether any node has responded yet.
 func (c *caller) knowsOne() bool {
 	for _, one := range c.ring.Load().nodes {

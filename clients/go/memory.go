@@ -123,6 +123,9 @@ func (m *memory) createTable(name string, how NewTable) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	if how.Resolver == crdt && how.TTL > 0 {
+		return false, rejected("a CRDT table cannot have a TTL, because CRDTs never expire: keep counters that expire in a serial table")
+	}
 	if m.tables[name] != nil {
 		return false, nil
 	} else if len(m.tables) >= tablesMax {

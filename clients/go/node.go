@@ -49,11 +49,11 @@ type node struct {
 	address string
 	caller  *caller
 	turns   turns
-	left    atomic.Bool // whether the node has left the ring, in which case connections are closed after use
-	host    string      // the host name that the node's certificate must match
-	named   bool        // whether this is a seed's host name, which may resolve to several nodes
-	known   atomic.Bool // whether the node has ever responded
-	noTouch atomic.Bool // whether its last hello reported an API version in which a read cannot extend the TTL
+	left    atomic.Bool  // whether the node has left the ring, in which case connections are closed after use
+	host    string       // the host name that the node's certificate must match
+	named   bool         // whether this is a seed's host name, which may resolve to several nodes
+	known   atomic.Bool  // whether the node has ever responded
+	version atomic.Int32 // the API version that the node reported in its last hello, or 0 if it has not responded yet
 
 	heartbeat heartbeat
 
@@ -358,7 +358,7 @@ func (n *node) connect(until time.Time) (*connection, *lost) {
 		why = &lost{why: "the node has not joined a cluster yet"}
 	default:
 		n.heartbeat.noteHandshake(time.Since(began))
-		n.noTouch.Store(made.hello.apiVersion < touchSince)
+		n.version.Store(int32(made.hello.apiVersion))
 		if n.noteResponse(); !n.known.Swap(true) {
 			n.answered()
 		}

@@ -17,14 +17,7 @@ const (
 
 // mayIgnoreTouches reports whether a member runs a release in which a read cannot extend the TTL (a touch). All nodes of the cluster then
 // ignore touches.
-func (c *caller) mayIgnoreTouches() bool {
-	for _, one := range c.ring.Load().nodes {
-		if one.noTouch.Load() {
-			return true
-		}
-	}
-	return false
-}
+func (c *caller) mayIgnoreTouches() bool { return c.hasNodeBefore(touchSince) }
 
 // Touch is a Get that also extends the value's TTL to at least ttl from now. The entry's Expires shows the resulting expiry.
 func (t *Table[T]) Touch(ctx context.Context, key string, ttl time.Duration) (e *Entry[T], err error) {

@@ -9,10 +9,8 @@ import re
 import sys
 
 SUFFIXES = {".cc", ".h", ".py", ".js", ".go"}
-# Files that may compare plugin names. The client libraries' in-memory stores do so to imitate the bundled resolvers. _admin.py and store.js
-# do so to reject a CRDT table with a TTL, which nodes of older releases would wrongly create.
-EXCUSED = ("clients/python/ashlar/_memory", "clients/node/lib/memory", "clients/go/memory",
-           "clients/python/ashlar/_admin.py", "clients/node/lib/store.js")
+# The client libraries' in-memory stores may compare plugin names, because they imitate the bundled resolvers.
+EXCUSED = ("clients/python/ashlar/_memory", "clients/node/lib/memory", "clients/go/memory")
 
 root = pathlib.Path(sys.argv[1])
 names = "|".join(sorted(path.name for path in (root / "plugins").glob("*/*") if path.is_dir()))

@@ -217,7 +217,7 @@ class Caller {
         const connection = found // Do not await between here and the send, or other calls would see too low a load on this connection.
         const hello = /** @type {Fields} */ (connection.hello)
         node.handshakeMs = Math.min(node.handshakeMs, connection.handshakeMs)
-        node.withoutTouch = hello[api.HelloResponse.api_version] < TOUCH_SINCE
+        node.apiVersion = hello[api.HelloResponse.api_version]
         const seen = hello[api.HelloResponse.epoch]
         if (!seen) throw new Lost(connection.close('the node has not joined a cluster yet'), false)
         if (dedicated) node.greeted()
@@ -376,7 +376,15 @@ class Caller {
 
   /** Whether a member runs a release in which a read cannot extend the TTL (a touch). All nodes of the cluster then ignore touches. */
   get mayIgnoreTouches() {
-    return this.ring.all.some(one => this.#nodes.get(one)?.withoutTouch)
+    return this.hasNodeBefore(TOUCH_SINCE)
+  }
+
+  /**
+   * Whether any node has reported an earlier API version. A node that the client has never connected to does not count.
+   * @param {number} apiVersion
+   */
+  hasNodeBefore(apiVersion) {
+    return this.ring.all.some(one => (this.#nodes.get(one)?.apiVersion ?? apiVersion) < apiVersion)
   }
 
   /** Whether a node has failed and not responded since. */

@@ -455,6 +455,9 @@ class MemoryCaller extends Caller {
       if (resolver && !RESOLVERS.includes(resolver)) throw refused(`unknown resolver ${resolver}: use one of ${RESOLVERS.join(', ')}`)
       const separator = /^0x[0-9a-f]{2}$/i.test(groupBy) ? String.fromCharCode(Number(groupBy)) : Buffer.from(groupBy).toString('latin1')
       if (separator.length > 1) throw refused('groupBy must be a single byte, such as / or 0x00')
+      if (resolver === 'crdt' && ttl) {
+        throw refused('a CRDT table cannot have a TTL, because CRDTs never expire: keep counters that expire in a serial table')
+      }
       if (tables.has(name)) return false
       if (tables.size >= TABLES_MAX) throw refused(`there are ${tables.size} tables, the limit is ${TABLES_MAX}`)
       tables.set(name, new Kept(resolver, BigInt(ttl), separator))

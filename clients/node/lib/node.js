@@ -17,8 +17,8 @@ const OPENING_MS = 2000 // the time allowed for opening a connection, however sh
 /** @typedef {import('./wire.js').Answer} Answer */
 
 class Node {
-  /** Whether the node's last `hello` reported an API version in which a read cannot extend the TTL. */
-  withoutTouch = false
+  /** The API version that the node reported in its last `hello`, or Infinity if it has not responded yet. */
+  apiVersion = Infinity
   /** The shortest time that it has taken to open a connection to the node, which indicates its distance. */
   handshakeMs = Infinity
   /** @type {import('./heartbeat.js').Heartbeat | undefined} */

@@ -16,6 +16,9 @@ const { VERSION } = require('./version.js')
 const TIMEOUT_MS = 2000
 const CONNECTIONS = 2
 const CLIENT = `ashlar-node ${VERSION}`
+/** The bundled resolvers whose values never expire. Nodes before 0.9.0 would create such a table with a TTL, and its CRDTs would ignore the TTL. */
+const RELEASED_WITHOUT_EXPIRY = new Set(['crdt'])
+const TTL_CHECK_SINCE = 8 // the first API version in which a node refuses such a table itself
 
 class Store {
   #caller
@@ -69,24 +72,28 @@ class Store {
     if (facts.ttlMs) {
       throw new Rejected(`the TTL of a table must be a whole number of seconds, not ${facts.ttlMs} ms: round it up to ${1000 * Number(facts.ttl)} ms`)
     }
-    if (facts.resolver === 'crdt' && facts.ttl) return this.#refuseCrdtTtl(name, facts)
+    if (facts.ttl && RELEASED_WITHOUT_EXPIRY.has(facts.resolver ?? '') && !await this.#mayCreateWithTtl(name, facts)) return false
     return this.#caller instanceof MemoryCaller ? this.#caller.createTable(name, facts) : createTable(this.#caller, name, facts)
   }
 
   /**
-   * Throws on an attempt to create a CRDT table with a TTL, because counters would ignore the TTL. If the table exists already, it returns
-   * false instead, so that an application that calls createTable at every start keeps working.
+   * Handles the creation of a CRDT table with a TTL, which nodes before 0.9.0 allowed. Returns whether to send the request to a node.
+   * If the table exists already, it returns false, so that an application that calls createTable at every start keeps working.
+   * Otherwise it throws Rejected if a node is too old to refuse the table itself.
    * @param {string} name
    * @param {import('./admin.js').TableFacts} facts
    */
-  async #refuseCrdtTtl(name, { timeout, signal }) {
+  async #mayCreateWithTtl(name, { timeout, signal }) {
     const requests = new Requests(this.#caller, name, {})
-    await requests.limited({ timeout, signal }, limit => requests.find(Buffer.from('-'), undefined, limit, true)).catch(why => {
+    try {
+      await requests.limited({ timeout, signal }, limit => requests.find(Buffer.from('-'), undefined, limit, true))
+      return false
+    } catch (why) {
       if (!(why instanceof Rejected)) throw why
+      if (!this.#caller.hasNodeBefore(TTL_CHECK_SINCE)) return true
       throw new Rejected(`table ${name} was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. ` +
         'Leave out the TTL, or keep counters that must expire in a serial table')
-    })
-    return false
+    }
   }
 
   close() {

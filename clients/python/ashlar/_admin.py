@@ -19,6 +19,9 @@ PORT = 7312
 PAUSE = 0.1
 SHARES = 3  # The timeout is divided among at most this many nodes, so that a node that hangs leaves time to try the others.
 HEARD = 10.0  # seconds within which every node is expected to learn of a new table
+# The bundled resolvers whose values never expire. Nodes before 0.9.0 would create such a table with a TTL, and its CRDTs would ignore the TTL.
+RELEASED_WITHOUT_EXPIRY = frozenset({"crdt"})
+TTL_CHECK_SINCE = 8  # the first API version in which a node refuses such a table itself
 
 
 def ports_of(core: Core, admin: Union[str, Sequence[str], None]) -> List[str]:
@@ -75,14 +78,18 @@ def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_b
 
 
 def may_create(core: Core, name: str, resolver: str, ttl: Optional[Ttl], timeout: float) -> Steps[bool]:
-    """Raises an error on an attempt to create a CRDT table with a TTL, because counters would ignore the TTL. If the table exists already,
-    it returns False instead, so that an application that calls create_table() at every start keeps working."""
-    if resolver != "crdt" or not ttl or not ttl_seconds(ttl):
+    """Handles the creation of a CRDT table with a TTL, which nodes before 0.9.0 allowed. Returns whether to send the request to a node.
+
+    If the table exists already, it returns False, so that an application that calls create_table() at every start keeps working.
+    Otherwise it raises Rejected if a node is too old to refuse the table itself."""
+    if resolver not in RELEASED_WITHOUT_EXPIRY or not ttl or not ttl_seconds(ttl):
         return True
     calls: Calls[bytes] = Calls(core, name, None, None, timeout, None)
     try:
         yield from calls.read_context(b"-", calls.limits(None, None))
     except Rejected:
+        if not core.has_node_before(TTL_CHECK_SINCE, core.ring.nodes + core.ring.seeds):
+            return True
         raise Rejected(f"table {name!r} was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. "
                        "Leave out the TTL, or keep counters that must expire in a serial table", INVALID_REQUEST) from None
     return False

@@ -141,6 +141,8 @@ class Place:
             raise Refused(INVALID_REQUEST, "a table name must consist of 1 to 48 of the characters a-z, 0-9, _ and -")
         if resolver not in RESOLVERS:
             raise Refused(INVALID_REQUEST, f"unknown resolver {resolver}: use one of {', '.join(RESOLVERS[1:])}")
+        if resolver == "crdt" and ttl:
+            raise Refused(INVALID_REQUEST, "a CRDT table cannot have a TTL, because CRDTs never expire: keep counters that expire in a serial table")
         if name in self.tables:
             raise Refused(CONFLICT, f"table {name} already exists")
         if len(self.tables) >= TABLES_MAX:

@@ -149,7 +149,7 @@ class Core(Nodes):
         self.run: Callable[[Steps[Any]], Any]  # runs a call's generator with the blocking or the asyncio client
         # For each table that this client may not read, the time until which writes skip the read of the causal context.
         self.unread: Dict[str, float] = {}
-        self.without_touch: Set[str] = set()  # the nodes whose last `hello` reported an API version in which a read cannot extend the TTL
+        self.api_versions: Dict[str, int] = {}  # the API version that each node reported in its last `hello`
         self.polls_until = 0.0  # after a node has rejected wait_for_write as unsupported, watches and lock waiters poll until this time
         self.contention, self.lock_waiters = Contention(clock), Contention(clock)
         self.hooks_quiet_until: Dict[str, float] = {}
@@ -181,14 +181,18 @@ class Core(Nodes):
         assert good is not None
         if not good.get(api.HELLO_RESPONSE_EPOCH):
             raise Lost("the node has not joined a cluster yet", False)
-        (self.without_touch.add if good.get(api.HELLO_RESPONSE_API_VERSION, 0) < TOUCH_SINCE else self.without_touch.discard)(node)
+        self.api_versions[node] = good.get(api.HELLO_RESPONSE_API_VERSION, 0)
         self.batch_max = good.get(api.HELLO_RESPONSE_BATCH_MAX) or self.batch_max
         self.frame_max = good.get(api.HELLO_RESPONSE_FRAME_BYTES_MAX) or self.frame_max
         self.first = self.first or good.get(api.HELLO_RESPONSE_NODE, b"")
 
     def may_ignore_touches(self) -> bool:
         """Whether a member runs a release in which a read cannot extend the TTL (a touch). All nodes of the cluster then ignore touches."""
-        return not self.without_touch.isdisjoint(self.ring.nodes or self.ring.seeds)
+        return self.has_node_before(TOUCH_SINCE, self.ring.nodes or self.ring.seeds)
+
+    def has_node_before(self, api_version: int, nodes: List[str]) -> bool:
+        """Whether any of the nodes has reported an earlier API version. A node that the client has never connected to does not count."""
+        return any(self.api_versions.get(node, api_version) < api_version for node in nodes)
 
     # Calls.
 
