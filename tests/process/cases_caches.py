@@ -273,7 +273,7 @@ class DjangoCache(Framework, unittest.TestCase):
     def increase(self, key, amount):
         return self.cache.incr(key, amount)
 
-    def test_key_versions_touch_and_bulk_calls_behave_as_django_expects(self):
+    def test_the_cache_follows_django_in_key_versions_in_touch_and_in_bulk_calls(self):
         self.cache.set_many({"cup": None, 7: "seven"}, version=2)
         self.assertEqual(self.cache.get_many(["cup", 7, "pot"], version=2), {"cup": None, 7: "seven"})
         self.assertEqual((self.cache.has_key("cup", version=2), "cup" in self.cache, self.cache.get("cup", "nothing")), (True, False, "nothing"))  # noqa: W601

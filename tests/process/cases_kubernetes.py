@@ -246,7 +246,7 @@ class Zones(Release):
 
 
 class Aliases(Release):
-    def test_two_clusters_in_one_release_can_be_upgraded_but_not_renamed(self):
+    def test_two_clusters_in_one_helm_release_can_be_upgraded_but_not_renamed(self):
         self.kubelet.is_pending = lambda pod: True
         with Workspace() as parent:
             chart.with_aliases(parent, "carts", "stock")

@@ -412,7 +412,7 @@ class Completion(WithCrdtTable):
                                   env={**self.cli.environment, "PATH": os.path.dirname(ASHLAR) + ":" + os.environ["PATH"]})
             self.assertTrue(done.stdout.startswith(found), done)
 
-    def test_bash_adds_a_slash_to_a_directory_but_not_to_a_command_of_the_same_name(self):
+    def test_bash_completion_adds_a_slash_to_a_directory_but_not_to_a_command_of_the_same_name(self):
         os.makedirs(self.workspace.file("here/backup"))
         self.types("bash --norc --noprofile", "source '%s/packaging/completion/ashlar.bash'; cd '%s'" % (ROOT, self.workspace.file("here")),
                    ("ashlar back", "ashlar backup "), ("ashlar import back", "ashlar import backup/"))

@@ -16,7 +16,7 @@ class WithoutLongPolls(Beside08):
         program.ask("connect", nodes=[node.endpoint], timeout_ms=30_000, values="text")
         return program
 
-    def test_watches_and_lock_waiters_fall_back_to_polling_and_a_feed_fails_with_the_required_release(self):
+    def test_with_old_nodes_watches_and_locks_poll_and_a_feed_reports_the_release_that_it_needs(self):
         node = self.enterContext(Workspace()).daemon()
         node.run_by(self.old)
         node.start()

@@ -83,7 +83,7 @@ class Bundles(unittest.TestCase):
         for form in forms:
             self.assertEqual(self.user(ASHLAR_TLS_BUNDLE=form), "web", form)
 
-    def test_the_bundle_takes_precedence_over_other_variables_but_not_over_an_option(self):
+    def test_the_tls_bundle_variable_overrides_other_variables_but_not_an_option(self):
         self.assertEqual(self.user(ASHLAR_TLS_BUNDLE=self.bundle, ASHLAR_TLS_DIR=self.admin, ASHLAR_KEYS=self.admin), "web")
         for option in "--tls-dir", "--keys":
             self.assertEqual(self.user(option, self.admin, ASHLAR_TLS_BUNDLE="not read"), "admin")

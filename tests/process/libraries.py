@@ -57,7 +57,7 @@ class EachLibrary(unittest.TestCase):
         return program
 
     def each(self, check, which=None):
-        """Calls `check` with the name and the connected program of each library."""
+        """For each library, starts its test program, connects it to the cluster, and calls `check(name, program)`."""
         for name, command in which or programs():
             with self.subTest(name):
                 program = self.connected(command)

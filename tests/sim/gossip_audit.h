@@ -28,8 +28,8 @@ private:
     };
     struct Observer {
         Instant next{0};
-        /// For each pair of accuser and accused, the number of consecutive checks in which the observer still counted a
-        /// withdrawn accusation. A count of 1 is normal, because a node recounts accusations only four times a second.
+        /// Counts the consecutive checks in which the observer believed that one node suspects another, although the
+        /// suspicion had ended. A count of 1 is normal, because a node updates this belief only four times a second.
         std::map<std::pair<NodeId, NodeId>, int> times_withdrawn;
     };
     std::map<std::pair<NodeId, std::uint32_t>, History> histories_;

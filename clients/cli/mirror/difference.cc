@@ -118,8 +118,8 @@ Difference difference_of(const Entry& source, const Entry& target, const Baselin
         fork && fork->source_us != 0
             ? written_us < fork->source_us
             : written_us < baseline.mirrored_until_us && written_us + baseline.skew_us < latest_write_us(target.values);
-    // Difference::older lets --copy-back overwrite the source's value. For a counter, set or map, that is safe only if
-    // its write time is reliable and the target stores it as a CRDT rather than as plain text.
+    // Difference::older lets --copy-back copy the target's value over the source's. For a counter, set or map, that is
+    // safe only if its write time is that of its last operation, and the target stores it as a CRDT, not as text.
     if (is_old && (!is_composite(source) || (shows_last_operation(source) && target.values.front().__isset.kind)))
         return Difference::older;
     // When mirroring back after a failover, a set or map that is smaller at the source is not a loss: applications have

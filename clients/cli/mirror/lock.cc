@@ -171,8 +171,8 @@ Result<Done> Lock::outwait(Record rival) {
 }
 
 bool Lock::is_due() {
-    // Store the record after any failure at the target, too. The target may have lost data in the meantime, and the
-    // compare-and-set on the record would reveal that.
+    // A renewal is also due after any failure at the target. The target may have lost data in the meantime, and the
+    // renewal's compare-and-set would reveal that.
     return !is_held_ || failures_seen_ != link_.target_failures() ||
            link_.host.now() >= renewed_ + std::chrono::milliseconds(own_.lease_ms / 5);
 }

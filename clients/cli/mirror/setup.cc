@@ -64,7 +64,7 @@ Result<Done> create_at_target(Link& link, RemoteTable& table, const TableChange&
             return made || may_pass(made.failure()) ? made : Done{};
         });
         if (!answered) return answered;
-        // An earlier attempt, or the mirror of another share, may have created the table in the meantime.
+        // An earlier attempt, or a process that mirrors another token range, may have created the table meanwhile.
         const std::int32_t refusal = made ? 0 : made.failure().error_code;
         if (table.name == kit::mirror_records_table &&
             (refusal == client::api.ERROR_INVALID_REQUEST || refusal == client::api.ERROR_UNSUPPORTED))

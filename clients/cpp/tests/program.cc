@@ -25,7 +25,7 @@ static_assert(std::ranges::input_range<Scan>);
 // A duration that would have to be rounded to whole seconds must not compile as a TTL.
 static_assert(!std::is_convertible_v<milliseconds, Ttl> && !std::is_convertible_v<std::chrono::duration<double>, Ttl>);
 
-/// Thrown to end a command with these reply fields, where the library itself throws no exception.
+/// Ends a command with these reply fields. It is thrown for outcomes that the library reports by a return value.
 struct Reply {
     json::object fields;
 };

@@ -18,7 +18,7 @@ namespace ashlar::tables {
 /// How a write changes the request records of its key.
 struct Recording {
     bool adds = false;      ///< The write adds a record of its own request.
-    bool in_doubt = false;  ///< The write may be a retry, because a replica has just stopped responding.
+    bool in_doubt = false;  ///< A replica that just stopped responding may already have applied this write.
     WallTime now{0};
     /// Records before this time can be dropped, because all duplicates of their writes have arrived. 0 if unknown.
     WallTime horizon{0};

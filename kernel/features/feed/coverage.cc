@@ -54,8 +54,8 @@ Result<std::uint32_t> smallest_quorum(ring::Placement& placement, const ring::To
 bool may_share_partition(const MissingLogs& missing, std::size_t count, const Position& position,
                          const ledger::Agreed& state, ring::Placement& placement) {
     if (missing.members.size() + position.lost_logs < count) return false;
-    // If the ring has changed since the records were missed, it is unknown which nodes were replicas of the same
-    // partition then, so assume the worst.
+    // If the ring has changed since the follower began to miss these nodes' logs, it is unknown which of the nodes
+    // were replicas of the same partition at that time, so assume that they were.
     if (state.move.any() || position.lost_logs != 0 || missing.since < state.ring_epoch()) return true;
     const auto is_missing = [&missing](NodeId node) { return std::ranges::binary_search(missing.members, node); };
     return any_partition_of(missing.members, position.tokens, placement, [&](Token token) {

@@ -3,7 +3,7 @@
 
 A cgroup limits the memory of the server, including its page cache. Ashlar fits its caches to the limit, and Kvrocks gets the same sizes.
 Neither syncs before it responds. The stores run one after another, and each serves gets and then overwrites of uniformly chosen keys as
-fast as it can, beginning at rest. The exit code is 1 if a request fails or a response is wrong.
+fast as it can. Each phase begins once compaction has finished. The exit code is 1 if a request fails or a response is wrong.
 """
 
 import argparse

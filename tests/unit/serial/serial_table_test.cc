@@ -133,7 +133,7 @@ TEST(SerialTable, AnEntryWrittenBeforeTheReplicasChangedIsRewrittenBeforeAReadRe
     cluster.run(seconds(30));
     ASSERT_EQ(seat_at(cluster, fresh), seat_at(cluster, 1));
     EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
-    // Simulates a former replica that spreads an unfinished write from a later leader of the same epoch.
+    // A former replica now spreads an unfinished write, "bob", whose leader came after the one that wrote "ann".
     for (std::uint32_t node : {1u, 2u, fresh}) copy_seat(cluster, unfinished("bob", 1, 2), node);
     EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
 }

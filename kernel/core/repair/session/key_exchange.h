@@ -24,7 +24,7 @@ private:
     void compare(const port::Turn& turn, const wire::KeySlices& within, std::uint8_t bits);
     void compare_slices(const port::Turn& turn, std::uint8_t bits, const std::vector<TokenContent>& mine,
                         const wire::HashResponse& theirs);
-    /// The slices to transfer in one direction, or no value if there are none.
+    /// The subsets of this token's keys to transfer in one direction, or no value if nothing is to be transferred.
     using Wanted = std::optional<wire::KeySlices>;
     void exchange(const port::Turn& turn, Wanted fetched, Wanted given);
 

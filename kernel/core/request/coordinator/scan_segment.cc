@@ -143,7 +143,7 @@ bool ScanCoordinator::read_here(const port::Turn& turn, Operation& op) {
     return true;
 }
 
-/// Records a replica's response, which counts towards the quorum only if the replica holds the whole segment.
+/// Records a replica's response, which counts towards the quorum only if it has all data of the scanned token range.
 void ScanCoordinator::count_answer(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
     using State = ReplicaRequest::State;
     const bool complete = answer.ok && answer.complete;
