@@ -15,10 +15,11 @@ final class Tokens {
     private static final long PRIME_3 = 0x165667B19E3779F9L;
     private static final long PRIME_MX1 = 0x165667919E3779F9L;
     private static final long PRIME_MX2 = 0x9FB21C651E98DF25L;
+    // Keys of at most MAX_HASHED_BYTES use only this first part of the default secret.
     private static final ByteBuffer SECRET = littleEndian(HexFormat.of().parseHex(
             "b8fe6c3923a44bbe7c01812cf721ad1cded46de9839097db7240a4a4b7b3671fcb79e64eccc0e578825ad07dccff7221"
             + "b8084674f743248ee03590e6813a264c3c2852bb91c300cb88d0658b1b532ea371644897a20df94e3819ef46a9deacd8"
-            + "a8fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364"));
+            + "a8fa763fe39c343ff9dcbbc7c70b4f1d8a51e04bcdb45931c89f7ec9d9787364eac5ac8334d3ebc3c581a0fffa1363eb"));
 
     private Tokens() {}
 
