@@ -19,7 +19,7 @@ endif
 alias_target('threaded', engine_suite, server_test, peers_test, thrift_python)
 # What the process tests need.
 alias_target('daemons', ashlard, ashlar_command, plugin_modules, second_engine, thrift_python, go_program, cpp_program,
-  get_option('b_sanitize') == 'none' ? [cpp_client_archive] : [])
+  get_option('b_sanitize') == 'none' ? [cpp_client_archive, java_program] : [])
 if get_option('fuzz')
   subdir('fuzz')
   alias_target('fuzzers', fuzzers)

@@ -17,8 +17,9 @@ def failing_hooks_change_no_result(t: Trial) -> None:
     t.ask("put", key="a", value="tea")
     expect(t.ask("get", key="a")["value"] == "tea", "the value is not there")
     t.ask("create", key="a", value="milk", fails="key_taken")
-    t.ask("lock", key="b", ttl_s=3600)
-    t.ask("release")
+    if "skipped" not in (locked := t.told({"do": "lock", "key": "b", "ttl_s": 3600})):  # The Java library has no locks.
+        expect("ok" in locked, f"lock gave {locked}")
+        t.ask("release")
     expect(list(table.values) == [b"a"], f"the table holds {table.values}")
     expect(len([line for line in t.ask("log") if "continued without it" in line]) == 3, f"not one line for each hook: {t.ask('log')}")
 
@@ -27,13 +28,14 @@ def failing_hooks_change_no_result(t: Trial) -> None:
 def call_cancelled_before_it_starts(t: Trial) -> None:
     """A cancelled write is not sent, but a cancelled release still releases the lock."""
     table = Serial(t.nodes)
-    t.ask("lock", key="a", ttl_s=3600)
+    has_locks = "skipped" not in (locked := t.told({"do": "lock", "key": "a", "ttl_s": 3600}))
+    expect(not has_locks or "ok" in locked, f"lock gave {locked}")
     for name in ("put", "create"):
         t.ask(name, key="b", value="tea", given_up=True, fails="cancelled")
     table.fates(remove=[error("UNAVAILABLE"), table.serves])
     t.told({"do": "release", "given_up": True})
     until("the lock is not released", lambda: b"a" not in table.values, t.options["timeout_ms"] / 1000)
-    expect(not table.values and not t.calls("put") and len(t.calls("put_if")) == 1, "a write was sent")
+    expect(not table.values and not t.calls("put") and len(t.calls("put_if")) == int(has_locks), "a write was sent")
 
 
 @case()

@@ -51,7 +51,9 @@ def missing_permission_has_its_own_error(t: Trial) -> None:
     refused(t, MAY_NOT_READ, "get", "update", key="a", add="!")
     refused(t, MAY_NOT_READ, "scan", "scan")
     expect(not any(node.ended for node in t.nodes), "a connection was closed")
-    refused(t, "no administrator", "create_table", "create_table", name="new", admin=",".join(node.address for node in t.nodes))
+    create = {"name": "new", "admin": ",".join(node.address for node in t.nodes)}
+    if "skipped" not in t.told({"do": "create_table", **create}):  # The Java library does not create tables.
+        refused(t, "no administrator", "create_table", "create_table", **create)
     nobody_is_shunned(t)
     everywhere(t, get=[error("INVALID_REQUEST")])
     expect(not t.ask("get", key="a", fails="rejected").get("not_authorized"), "another refusal is taken for a missing right")

@@ -57,8 +57,9 @@ def create_has_one_winner(t: Trial) -> None:
 def create_needs_a_serial_table(t: Trial) -> None:
     """The library must check the table's type itself, because a node of an older release would accept the conditional write in any table,
     and two concurrent clients could both succeed."""
-    for said in (t.ask("create", key="a", value="tea", fails="rejected"), t.ask("lock", key="a", ttl_s=30, fails="rejected")):
-        expect("--resolver serial" in said["detail"], f"the error does not say what helps: {said}")
+    for said in (t.ask("create", key="a", value="tea", fails="rejected"), t.told({"do": "lock", "key": "a", "ttl_s": 30})):
+        if "skipped" not in said:  # The Java library has no locks.
+            expect(said.get("error") == "rejected" and "--resolver serial" in said["detail"], f"the error does not say what helps: {said}")
     expect(not t.calls("put_if") and not t.calls("put"), "something was written")
 
 

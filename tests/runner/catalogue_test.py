@@ -40,7 +40,7 @@ class Names(unittest.TestCase):
 
     def test_a_client_case_runs_with_every_library(self) -> None:
         case = CATALOGUE.client_cases[0]
-        self.assertEqual(CATALOGUE.select([case]), dict.fromkeys(["python", "python asyncio", "go", "node", "cpp"], {case}))
+        self.assertEqual(CATALOGUE.select([case]), dict.fromkeys(["python", "python asyncio", "go", "node", "java", "cpp"], {case}))
 
     def test_selecting_a_whole_test_overrides_a_selection_of_its_cases(self) -> None:
         for names in ["Watermarks", "unit kernel"], ["unit kernel", "Watermarks"]:

@@ -87,8 +87,10 @@ final class Pem {
                 default -> algorithm;
             });
             signature.initSign(candidate);
+            signature.update((byte) 0); // JDK 17 cannot verify an EdDSA signature of an empty message.
             byte[] signed = signature.sign();
             signature.initVerify(publicKey);
+            signature.update((byte) 0);
             return signature.verify(signed) ? candidate : null;
         } catch (GeneralSecurityException e) {
             return null; // The key is of another type.

@@ -53,7 +53,9 @@ final class Removal {
         }
         try {
             Deadline deadline = operation.newDeadline();
-            if (read == null ? table.remove(deadline, item.key) : !read.versions.isEmpty() && table.removeVersions(deadline, item.key, read.context)) {
+            boolean existed = read == null ? table.remove(deadline, item.key)
+                    : !read.versions.isEmpty() && table.removeVersions(deadline, item.key, read.context);
+            if (existed) {
                 removed.incrementAndGet();
             }
         } catch (AshlarException e) {
