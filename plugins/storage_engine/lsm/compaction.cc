@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kit/invariant.h"
+
 namespace ashlar::lsm {
 namespace {
 
@@ -53,17 +55,65 @@ bool partly_hidden(const Table& table, const RangeTombstones& range_tombstones, 
 
 }  // namespace
 
+std::vector<TablePtr> Compaction::replaced() const {
+    std::vector<TablePtr> tables = keeps_upper() ? std::vector<TablePtr>{} : upper;
+    tables.insert(tables.end(), lower.begin(), lower.end());
+    return tables;
+}
+
 std::optional<Compaction> CompactionPicker::pick(const Version& version, const PurgePermits& permits, Sequence applied,
                                                  WallTime now, std::uint64_t room_bytes) {
     if (auto found = drop_hidden(version)) return found;
     if (auto found = set_aside(version)) return found;
     if (auto found = by_wear(version)) return found;
+    if (auto found = next_part(version)) return found;
+    unfinished_.clear();
     auto sized = by_size(version, LevelSizes::Limit::target);
     // Work that only saves space is not begun without room for its output, because it would fill the disk and fail.
     if (sized && sized->kind == Compaction::Kind::merge && bytes_of(sized->upper) + bytes_of(sized->lower) > room_bytes)
         sized = by_size(version, LevelSizes::Limit::capacity);
-    if (sized) return sized;
-    return by_retirement(version, permits, applied, now);
+    if (!sized) return by_retirement(version, permits, applied, now);
+    if (sized->level != 0 && sized->upper.size() == 1) cursors_[sized->level] = sized->upper.front()->facts().last;
+    return sized;
+}
+
+void CompactionPicker::record_installed(const Compaction& compaction) {
+    if (!compaction.keeps_upper()) return;
+    unfinished_.clear();
+    for (const TablePtr& table : compaction.upper) unfinished_.push_back(table->facts().number);
+    next_token_ = compaction.tokens.last + 1;
+}
+
+/// If an input has left level 0 or is damaged, the compaction starts over, which is safe because merging is idempotent.
+std::optional<Compaction> CompactionPicker::next_part(const Version& version) const {
+    if (unfinished_.empty()) return {};
+    std::vector<TablePtr> upper;
+    for (const TablePtr& table : version.levels[0])
+        if (std::ranges::count(unfinished_, table->facts().number) != 0) upper.push_back(table);
+    if (upper.size() != unfinished_.size()) return {};
+    return level_0_part(version, std::move(upper), next_token_);
+}
+
+std::optional<Compaction> CompactionPicker::level_0_part(const Version& version, std::vector<TablePtr> upper,
+                                                         Token from) const {
+    auto part = into_level(version, 0, 1, std::move(upper));
+    if (!part) return {};
+    std::vector<TablePtr>& lower = part->lower;
+    std::erase_if(lower, [&](const TablePtr& table) { return table->facts().last.token < from; });
+    kit::invariant(lower.empty() || lower.front()->facts().first.token >= from,
+                   "a part of a compaction covers each SSTable that it replaces");
+    part->tokens.first = from;
+    // Only the last part can purge the tombstones of level 0, so a compaction into the last level is not divided.
+    if (LevelSizes(version, tuning_).last() == 1) return part;
+    std::uint64_t bytes = 0;
+    for (std::size_t i = 0; i + 1 < lower.size(); ++i) {
+        bytes += lower[i]->facts().file_bytes;
+        const Token last = lower[i]->facts().last.token;
+        if (bytes < tuning_.table_bytes / 2 || last == lower[i + 1]->facts().first.token) continue;
+        part->tokens.last = last;
+        lower.resize(i + 1);
+    }
+    return part;
 }
 
 std::optional<Compaction> CompactionPicker::drop_hidden(const Version& version) const {
@@ -96,13 +146,15 @@ std::optional<Compaction> CompactionPicker::by_wear(const Version& version) cons
     return {};
 }
 
-std::optional<Compaction> CompactionPicker::by_size(const Version& version, LevelSizes::Limit limit) {
+std::optional<Compaction> CompactionPicker::by_size(const Version& version, LevelSizes::Limit limit) const {
     const LevelSizes sizes(version, tuning_);
     // The tree grows by moving all of its last level one level down, which rewrites nothing.
     if (const std::uint32_t last = sizes.last(); sizes.load(last) >= 1)
         return Compaction{Compaction::Kind::move, last, last + 1, version.levels[last], {}};
     std::vector<TablePtr> flushed = undamaged(version.levels[0]);
-    double best = static_cast<double>(flushed.size()) / static_cast<double>(tuning_.l0_compact_tables);
+    const bool is_one_exempt = is_flush_early_ && flushed.size() < tuning_.l0_stop_tables;
+    double best = (static_cast<double>(flushed.size()) - (is_one_exempt ? 1 : 0)) /
+                  static_cast<double>(tuning_.l0_compact_tables);
     std::uint32_t level = 0;
     for (std::uint32_t i = 1; i < sizes.last(); ++i) {
         if (sizes.score(i, limit) > best) {
@@ -111,15 +163,10 @@ std::optional<Compaction> CompactionPicker::by_size(const Version& version, Leve
         }
     }
     if (best < 1) return {};
-    if (level == 0) return into_level(version, 0, 1, std::move(flushed));
+    if (level == 0) return level_0_part(version, std::move(flushed), 0);
     // The next files in turn; one whose overlap is damaged waits until that is set aside.
-    for (std::size_t n = 0; n < version.levels[level].size(); ++n) {
-        TablePtr table = nth_from_cursor(version, level, n);
-        if (auto found = into_level(version, level, level + 1, {table})) {
-            cursors_[level] = table->facts().last;
-            return found;
-        }
-    }
+    for (std::size_t n = 0; n < version.levels[level].size(); ++n)
+        if (auto found = into_level(version, level, level + 1, {nth_from_cursor(version, level, n)})) return found;
     return {};
 }
 
@@ -134,8 +181,7 @@ std::uint64_t CompactionPicker::backlog_percent(const Version& version) const {
 }
 
 std::uint64_t CompactionPicker::overload_percent(const Version& version) const {
-    const auto flushed = static_cast<std::uint64_t>(
-        std::ranges::count_if(version.levels[0], [](const TablePtr& table) { return !table->damaged(); }));
+    const std::uint64_t flushed = version.flushed_tables();
     const std::uint64_t due = tuning_.l0_compact_tables, stop = tuning_.l0_stop_tables;
     std::uint64_t percent = flushed <= due || stop <= due ? 0 : (flushed - due) * 100 / (stop - due);
     // A compaction of level 0 normally doubles level 1. Beyond that, each further multiple of a capacity counts 25%. A

@@ -49,11 +49,6 @@ Result<std::unique_ptr<StorageEngine>> make_lsm(Host& host, const Settings& sett
     return std::unique_ptr<StorageEngine>(std::move(*made));
 }
 
-std::size_t Lsm::flushed_tables() const {
-    const auto& tables = state_->version->levels[0];
-    return static_cast<std::size_t>(std::ranges::count_if(tables, [](const TablePtr& t) { return !t->damaged(); }));
-}
-
 /// Whether a batch may come in; makes room in memory if that needs no waiting.
 Result<void> Lsm::admit(std::uint64_t bytes) {
     State& s = *state_;
@@ -80,7 +75,7 @@ Result<void> Lsm::admit(std::uint64_t bytes) {
     if (s.version->frozen.size() >= context_.tuning.frozen_max)
         return fail(Code::overloaded, kit::text(s.version->frozen.size(),
                                                 " memtables are waiting to be flushed (frozen_max): retry later"));
-    if (std::size_t tables = flushed_tables(); tables >= context_.tuning.l0_stop_tables)
+    if (std::size_t tables = s.version->flushed_tables(); tables >= context_.tuning.l0_stop_tables)
         return fail(maintenance_->starving() ? Code::no_space : Code::overloaded,
                     kit::text(tables, " level-0 SSTables are waiting for compaction (l0_stop_tables)",
                               maintenance_->starving()

@@ -49,7 +49,6 @@ private:
     Lsm(Host& host, const Tuning& tuning);
     Result<Sequence> apply(std::span<const Write> batch, Sequence seen) noexcept;
     Result<void> admit(std::uint64_t bytes);
-    std::size_t flushed_tables() const;
     /// The facts of stats() that only this engine has, each with its description for /metrics.
     using TakeFact = std::function<void(View name, std::uint64_t value, View metric, View help)>;
     void each_fact(bool of_empty_levels, const TakeFact& take) const;

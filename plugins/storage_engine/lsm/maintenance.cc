@@ -44,6 +44,7 @@ Maintenance::Maintenance(State& state, std::unique_ptr<Manifest> manifest)
     manifest_bytes_ = manifest_->bytes();
     log_begun_ = manifest_->contents().log_begun;
     manifest_floor_ = manifest_->contents().log_floor;
+    picker_.set_early_flush(state.was_flushed_at_start);
 }
 
 Maintenance::~Maintenance() = default;
@@ -171,6 +172,8 @@ void Maintenance::start_compaction(WallTime now) {
         RewritePlan plan = plan_for(now);
         plan.tables = found->upper;
         plan.level = found->lower;
+        plan.tokens = found->tokens;
+        plan.keeps_tables = found->keeps_upper();
         plan.output_level = found->output_level;
         plan.made = age_to_keep(*state_.version, *found);
         compaction_->rewrite = std::make_unique<Rewrite>(state_.context, std::move(plan));
@@ -189,12 +192,11 @@ Edit Maintenance::edit_for(const Task& task) const {
         if (!state_.segments.empty()) edit.log_begun = state_.segments.back().first;
     }
     if (task.compaction) {
-        for (const auto* tables : {&task.compaction->upper, &task.compaction->lower})
-            for (const TablePtr& table : *tables) {
-                edit.removed.push_back(table->facts().number);
-                if (task.compaction->kind == Compaction::Kind::move)
-                    edit.added.emplace_back(task.compaction->output_level, table->facts());
-            }
+        for (const TablePtr& table : task.compaction->replaced()) {
+            edit.removed.push_back(table->facts().number);
+            if (task.compaction->kind == Compaction::Kind::move)
+                edit.added.emplace_back(task.compaction->output_level, table->facts());
+        }
     }
     // Retirements of a flushed memtable leave the log with it, so the manifest takes them over.
     edit.retired = state_.retired;
@@ -261,8 +263,7 @@ void Maintenance::install(const Task& task) {
     if (task.flushed != nullptr) install_flush(task, next);
     if (task.compaction) {
         bool moved = task.compaction->kind == Compaction::Kind::move;
-        std::vector<TablePtr> gone = task.compaction->upper;
-        gone.insert(gone.end(), task.compaction->lower.begin(), task.compaction->lower.end());
+        const std::vector<TablePtr> gone = task.compaction->replaced();
         std::set<const Table*> inputs;
         for (const TablePtr& table : gone) inputs.insert(table.get());
         std::size_t replaced = 0;
@@ -281,6 +282,7 @@ void Maintenance::install(const Task& task) {
             Version::sort_level(output);
             kit::invariant(Version::is_disjoint(output), "the SSTables of a sorted level do not overlap");
         }
+        picker_.record_installed(*task.compaction);
         figures_.compactions += 1;
     }
     if (task.rewrite) {
@@ -303,6 +305,7 @@ void Maintenance::install_flush(const Task& task, Version& next) {
     next.levels[0].insert(next.levels[0].end(), task.rewrite->outputs().begin(), task.rewrite->outputs().end());
     graveyard_.bury(task.flushed);
     if (next.frozen.empty()) state_.flush_waits.reset();
+    picker_.set_early_flush(false);
     figures_.flushes += 1;
     // It is durable in a table file now, whether its log was ever synced or not.
     const Memtable& oldest = next.frozen.empty() ? *state_.active : *next.frozen.front();

@@ -296,6 +296,7 @@ Result<void> Recovery::settle_on_disk() {
     out_.manifest = std::make_unique<Manifest>(context_.disk, "", context_.directory, random_.next(), contents_,
                                                context_.next_file, context_.tuning.manifest_bytes);
     if (auto done = out_.manifest->commit(edit); !done) return done;
+    s.was_flushed_at_start = !outputs_.empty();
     floor_ = s.buffer.segment();  // not before: on a full disk the old segments are still all there is
     return {};
 }

@@ -20,7 +20,9 @@ std::vector<TablePtr> Rewrite::inputs() const {
 
 void Rewrite::begin() {
     const RangeTombstonesPtr& range_tombstones = plan_.moment.version->range_tombstones;
-    Span span = Span::everything();
+    Span span;
+    span.start.token = plan_.tokens.first;
+    span.stop = plan_.tokens.last;
     std::vector<std::unique_ptr<Run>> runs;
     for (const MemtablePtr& memtable : plan_.memtables)
         runs.push_back(run_of(memtable, plan_.moment.as_of, range_tombstones, span));
@@ -85,11 +87,11 @@ Result<void> Rewrite::take(const EntryKey& key, View entry) {
     return {};
 }
 
-bool Rewrite::is_input(const Table& table) const {
+bool Rewrite::is_replaced(const Table& table) const {
     auto holds = [&](const std::vector<TablePtr>& tables) {
         return std::any_of(tables.begin(), tables.end(), [&](const TablePtr& t) { return t.get() == &table; });
     };
-    return holds(plan_.tables) || holds(plan_.level);
+    return (!plan_.keeps_tables && holds(plan_.tables)) || holds(plan_.level);
 }
 
 bool Rewrite::held_elsewhere(const EntryKey& key) const {
@@ -103,10 +105,10 @@ bool Rewrite::held_elsewhere(const EntryKey& key) const {
     if (holds(plan_.moment.active) || std::any_of(version.frozen.begin(), version.frozen.end(), holds)) return true;
     std::uint64_t hash = bloom_hash(key);
     for (const TablePtr& table : version.levels[0])
-        if (!table->excludes(key, hash) && !is_input(*table)) return true;
+        if (!table->excludes(key, hash) && !is_replaced(*table)) return true;
     for (std::size_t level = 1; level < level_count; ++level) {
         const Table* table = version.table_for(level, key);
-        if (table != nullptr && !table->excludes(key, hash) && !is_input(*table)) return true;
+        if (table != nullptr && !table->excludes(key, hash) && !is_replaced(*table)) return true;
     }
     return false;
 }

@@ -23,6 +23,8 @@ struct RewritePlan {
     std::vector<MemtablePtr> memtables;  ///< inputs, beside tables
     std::vector<TablePtr> tables;        ///< inputs, each a run of its own
     std::vector<TablePtr> level;         ///< inputs that form one run
+    TokenRange tokens;                   ///< Entries outside this range are not read.
+    bool keeps_tables = false;           ///< `tables` stay live, so a key that they contain is not purged.
     std::uint32_t output_level = 0;
     bool split = true;  ///< into files of the target size
     Moment moment;      ///< when it was planned: whom to ask before anything is forgotten
@@ -58,7 +60,7 @@ private:
     void begin();
     Result<void> take(const EntryKey& key, View entry);
     bool held_elsewhere(const EntryKey& key) const;
-    bool is_input(const Table& table) const;
+    bool is_replaced(const Table& table) const;
     Lasting mortality(TableId table, View entry) const;
     bool is_boundary(const EntryKey& key);
     Result<void> write(const EntryKey& key, View entry, Lasting lasting);

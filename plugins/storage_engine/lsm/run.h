@@ -21,7 +21,6 @@ struct Span {
     Reach reach = Reach::disk;  ///< memory: on the loop, which takes a few blocks and keeps them in the cache
 
     static Span of(const ScanRange& range);
-    static Span everything() { return Span{}; }
     bool past(Token token) const { return reverse ? token < stop : token > stop; }
 };
 

@@ -61,7 +61,7 @@ std::uint64_t State::little_room() const {
 }
 
 void State::publish(Version next) {
-    // All flushed tables go into the next level at once; below, a table with those that it overlaps.
+    // A compaction of level 0 rewrites at most these two levels, and a deeper one only a table and what it overlaps.
     compaction_bytes = bytes_of(next.levels[0]) + bytes_of(next.levels[1]);
     version = std::make_shared<const Version>(std::move(next));
 }

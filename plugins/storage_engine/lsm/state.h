@@ -73,6 +73,7 @@ struct State {
     bool refused_for_room = false;    ///< a write was, since the room was last looked at
     std::uint64_t refused_bytes = 0;  ///< what it would have needed, or a usual write; 0: one was taken since
     Replayed replayed;                ///< when the engine was made
+    bool was_flushed_at_start = false;  ///< The start flushed the replayed writes to level 0.
     Retired retired;
     std::optional<UsedTables> used;  ///< as Contents::used, with what is in memory
     std::uint64_t compaction_bytes = 0;  ///< that the largest compaction of this version would write

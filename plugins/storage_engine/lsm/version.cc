@@ -4,6 +4,10 @@
 
 namespace ashlar::lsm {
 
+std::size_t Version::flushed_tables() const {
+    return static_cast<std::size_t>(std::ranges::count_if(levels[0], [](const TablePtr& t) { return !t->damaged(); }));
+}
+
 const Table* Version::table_for(std::size_t level, const EntryKey& key) const {
     const auto& tables = levels[level];
     auto at = std::lower_bound(tables.begin(), tables.end(), key, [](const TablePtr& table, const EntryKey& k) {

@@ -36,6 +36,8 @@ struct Version {
     std::array<std::vector<TablePtr>, level_count> levels;  ///< 0: any order; deeper: by key, not overlapping
     RangeTombstonesPtr range_tombstones = std::make_shared<const RangeTombstones>();
 
+    /// The number of SSTables in level 0 that wait for compaction, which excludes the damaged ones.
+    std::size_t flushed_tables() const;
     /// The one table of a level below 0 that may hold the key, or nullptr.
     const Table* table_for(std::size_t level, const EntryKey& key) const;
     /// Puts a level below 0 in order.

@@ -79,7 +79,8 @@ protected:
         // Raise the base size of the levels, so that compaction empties the upper ones.
         tuning.level_base_bytes = 64 << 20;
         tuning.l0_compact_tables = 1;
-        ASSERT_TRUE(fine(open()));
+        // The SSTable that a start flushes counts towards a compaction only after the next start.
+        for (int start = 0; start < 2; ++start) ASSERT_TRUE(fine(open()));
         maintain();
         ASSERT_GE(last_level(), 3u);
         ASSERT_EQ(bytes(0) + bytes(1) + bytes(2), 0);
@@ -123,6 +124,98 @@ TEST_F(EmptyUpperLevels, AFewTombstonesTriggerARewriteOfTheLastLevelOnlyAfterADa
     EXPECT_GT(bytes(last_level() - 1), 0) << "the tombstones are waiting above their values";
     purge(WallTime{0} + seconds(25 * 3600));
     expect_purged(5'000);
+}
+
+/// An LSM tree with deeper levels, a level 1 of several SSTables, and a compaction of level 0 that is due.
+class LargeLevel1 : public EmptyUpperLevels {
+protected:
+    static constexpr std::uint64_t new_keys = 6'000;
+
+    void SetUp() override {
+        EmptyUpperLevels::SetUp();
+        tuning.level_base_bytes = 64 << 20;
+        tuning.l0_compact_tables = 2;
+        flush_new_keys('X');
+        compact_once();
+        ASSERT_GE(fact("level_1_tables"), 3);
+        flush_new_keys('b');
+    }
+    /// Writes keys that no deeper level has into level 0. Each start flushes one SSTable.
+    void flush_new_keys(char letter) {
+        for (std::uint64_t from = 0; from < new_keys; from += 500) {
+            fill(500, letter, keys + from);
+            ASSERT_TRUE(fine(sync()));
+            ASSERT_TRUE(fine(open()));
+        }
+    }
+    void compact_once(WallTime now = {}) {
+        for (const std::int64_t before = fact("compactions"); fact("compactions") == before;) {
+            auto work = engine->maintain(64 << 10, now);
+            ASSERT_NE(work, nullptr);
+            ASSERT_TRUE(fine(carry_out(std::move(work))));
+        }
+    }
+    void expect_new_keys(View letters) {
+        for (std::uint64_t n = keys; n < keys + new_keys; ++n)
+            ASSERT_EQ(get(spread(n), kit::text("key-", n)), pad(n) + Bytes(letters));
+    }
+};
+
+TEST_F(LargeLevel1, ACompactionOfLevel0ReplacesLevel1InParts) {
+    const std::int64_t level_1 = bytes(1);
+    int parts = 0;
+    for (; bytes(0) != 0 && parts < 100; ++parts) {
+        const std::int64_t before = fact("compacted_bytes");
+        compact_once();
+        EXPECT_LT(fact("compacted_bytes") - before, level_1 / 2);
+        expect_new_keys("Xb");
+    }
+    EXPECT_EQ(parts, fact("compactions"));
+    EXPECT_LT(fact("compacted_bytes"), level_1 * 5 / 4) << "no part may be repeated";
+    ASSERT_TRUE(fine(open()));
+    expect_new_keys("Xb");
+}
+
+TEST_F(LargeLevel1, ARestartBetweenTwoPartsLosesNothing) {
+    compact_once();
+    ASSERT_GT(bytes(0), 0);
+    ASSERT_TRUE(fine(open()));
+    expect_new_keys("Xb");
+    maintain();
+    EXPECT_EQ(bytes(0), 0);
+    expect_new_keys("Xb");
+}
+
+TEST_F(LargeLevel1, APartDoesNotPurgeATombstoneWhoseKeyIsStillInLevel0) {
+    Retirement permit;
+    permit.table = TableId{1};
+    permit.forget_before = WallTime{10};
+    ASSERT_TRUE(fine(engine->retire(permit)));
+    compact_once(WallTime{10});
+    ASSERT_GT(bytes(0), 0);
+    expect_new_keys("Xb");
+}
+
+TEST_F(Levels, TheFlushAtAStartDoesNotTriggerACompaction) {
+    flush();
+    ASSERT_TRUE(fine(put(spread(1), "replayed", "a")));
+    ASSERT_TRUE(fine(sync()));
+    ASSERT_TRUE(fine(open()));
+    maintain();
+    EXPECT_EQ(fact("level_0_tables"), 2);
+    EXPECT_EQ(fact("compaction_read_bytes"), 0);
+    flush();
+    EXPECT_EQ(fact("level_0_tables"), 0) << "the next regular flush does trigger it";
+}
+
+TEST_F(Levels, RepeatedRestartsDoNotLetLevel0Grow) {
+    for (std::uint64_t n = 0; n < 10; ++n) {
+        ASSERT_TRUE(fine(put(spread(n), "replayed", "a")));
+        ASSERT_TRUE(fine(sync()));
+        ASSERT_TRUE(fine(open()));
+        maintain();
+        ASSERT_LE(fact("level_0_tables"), 2);
+    }
 }
 
 TEST_F(Levels, Level0CompactionTakesPriorityOverShrinkingOversizedLevelsSoWritesStayFast) {

@@ -169,7 +169,7 @@ TEST_F(TableTest, AHideCoversBadBlocksSoThatTheRestCanBeRead) {
     BlockPlace place = table->index().place(3);
     ASSERT_TRUE(disk.flip_bit(table_name(5), (place.offset + 20) * 8));
     auto walk = [&](const RangeTombstones& range_tombstones) -> Result<std::uint64_t> {
-        auto run = run_of({table}, std::make_shared<const RangeTombstones>(range_tombstones), Span::everything(),
+        auto run = run_of({table}, std::make_shared<const RangeTombstones>(range_tombstones), Span{},
                           scan_readahead, nullptr);
         for (std::uint64_t n = 0;; ++n) {
             auto more = run->next();
