@@ -20,6 +20,10 @@ protected:
             maintain();
         }
     }
+    /// Restarts twice, because the SSTable that a start flushes counts towards a compaction only after the next start.
+    void flush_by_restart() {
+        for (int start = 0; start < 2; ++start) ASSERT_TRUE(fine(open()));
+    }
     std::int64_t bytes(std::size_t level) { return fact(kit::text("level_", level, "_bytes")); }
     std::size_t last_level() {
         std::size_t last = level_count - 1;
@@ -54,7 +58,7 @@ TEST_F(Levels, AddingLevelsMovesSSTablesDownWithoutRewritingThem) {
     tuning.level_base_bytes = 64 << 20;
     ASSERT_TRUE(fine(open()));
     write(20'000, 'a');
-    ASSERT_TRUE(fine(open()));
+    flush_by_restart();
     maintain();
     const std::int64_t stored = bytes(1);
 
@@ -79,8 +83,7 @@ protected:
         // Raise the base size of the levels, so that compaction empties the upper ones.
         tuning.level_base_bytes = 64 << 20;
         tuning.l0_compact_tables = 1;
-        // The SSTable that a start flushes counts towards a compaction only after the next start.
-        for (int start = 0; start < 2; ++start) ASSERT_TRUE(fine(open()));
+        flush_by_restart();
         maintain();
         ASSERT_GE(last_level(), 3u);
         ASSERT_EQ(bytes(0) + bytes(1) + bytes(2), 0);
