@@ -65,6 +65,14 @@ public final class Table<T> {
         });
     }
 
+    /** Returns whether this table has the resolver {@code last_write_wins}. This makes one read, unless the store already knows the table. */
+    public boolean isLastWriteWins() {
+        return call("isLastWriteWins", operation -> {
+            raw.learnKind(operation.newDeadline(), new byte[] {'?'});
+            return raw.client.tables.isLastWriteWins(raw.name);
+        });
+    }
+
     /**
      * Reads a key. A missing key is not an error: its entry does not {@linkplain Entry#exists exist}.
      *

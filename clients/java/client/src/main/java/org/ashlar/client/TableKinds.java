@@ -23,6 +23,11 @@ final class TableKinds {
         return serial.contains(table);
     }
 
+    /** This may be wrongly false until the table has been read. */
+    boolean isLastWriteWins(String table) {
+        return lastWriteWins.getOrDefault(table, false);
+    }
+
     void recordRead(String table, Response read) {
         if (read.isSerial != isSerial(table)) {
             if (read.isSerial) {
@@ -71,7 +76,7 @@ final class TableKinds {
     String retryHazard(Request write) {
         if (isSerial(write.table)) {
             return null; // A serial table never applies a write twice.
-        } else if (lastWriteWins.getOrDefault(write.table, false)) {
+        } else if (isLastWriteWins(write.table)) {
             return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value";
         }
         return write.overwrites ? "it was not retried, because without the read permission a retry could overwrite a newer value" : null;

@@ -1,0 +1,212 @@
+package org.ashlar.spring;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.springframework.session.Session;
+
+/** One request's view of a session. Its changes are stored by {@link AshlarSessionRepository#save}. */
+public final class AshlarSession implements Session {
+    /** A longer timeout means that the session never expires. This keeps the arithmetic on times from overflowing. */
+    private static final Duration MAX_TIMEOUT = Duration.ofDays(100 * 365);
+    private static final Duration NEVER = Duration.ofSeconds(-1);
+
+    private final UnaryOperator<String> newIdFor; // It receives the ID under which the session is stored.
+    private final Instant created;
+    private final Map<String, Object> attributes = new ConcurrentHashMap<>();
+    private final Set<String> changedAttributes = ConcurrentHashMap.newKeySet();
+    private volatile String id;
+    private volatile Instant accessed;
+    private volatile Duration timeout;
+    private volatile Renewal renewal = Renewal.FROM_NOW;
+    private volatile Saved saved = new Saved(null, SessionValues.NONE, null);
+
+    /**
+     * The session as this request last loaded or saved it.
+     *
+     * @param id null if the session is new
+     * @param expires null if the session is new or never expires
+     */
+    record Saved(String id, SessionValues values, Instant expires) {}
+
+    /** Creates a new session. */
+    AshlarSession(String id, Duration timeout, UnaryOperator<String> newIdFor) {
+        this.newIdFor = newIdFor;
+        this.id = id;
+        this.timeout = bounded(timeout);
+        created = Instant.now();
+        accessed = created;
+    }
+
+    /** Deserializes a stored session. It reads all attributes at once, so that an unreadable one cannot fail the request later. */
+    AshlarSession(Saved saved, AshlarSerializer serializer, UnaryOperator<String> newIdFor) throws IOException, ClassNotFoundException {
+        this.newIdFor = newIdFor;
+        this.saved = saved;
+        id = saved.id();
+        timeout = saved.values().timeout();
+        created = saved.values().created();
+        accessed = lastAccess(saved);
+        renewal = Renewal.NONE;
+        for (Map.Entry<String, ByteBuffer> field : saved.values().fields().entrySet()) {
+            if (field.getKey().startsWith(SessionValues.ATTRIBUTE)) {
+                attributes.put(field.getKey().substring(SessionValues.ATTRIBUTE.length()), serializer.deserialize(field.getValue().array()));
+            }
+        }
+    }
+
+    /** A touch stores no time, but the expiry reveals when it happened. None happens within a quarter of the timeout after a write. */
+    private static Instant lastAccess(Saved saved) {
+        SessionValues values = saved.values();
+        if (saved.expires() == null) {
+            return values.accessed();
+        }
+        Instant renewed = saved.expires().minus(values.ttl());
+        return renewed.isAfter(values.accessed().plus(values.timeout().dividedBy(8))) ? renewed : values.accessed();
+    }
+
+    private static Duration bounded(Duration timeout) {
+        if (timeout.compareTo(MAX_TIMEOUT) > 0 || timeout.isNegative()) {
+            return NEVER;
+        }
+        return Duration.ofMillis(timeout.toMillis());
+    }
+
+    @Override
+    public String getId() {
+        return id;
+    }
+
+    @Override
+    public String changeSessionId() {
+        id = newIdFor.apply(saved.id());
+        return id;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public <T> T getAttribute(String name) {
+        return name == null ? null : (T) attributes.get(name);
+    }
+
+    @Override
+    public Set<String> getAttributeNames() {
+        return Set.copyOf(attributes.keySet());
+    }
+
+    @Override
+    public void setAttribute(String name, Object value) {
+        if (value == null) {
+            attributes.remove(name);
+        } else {
+            attributes.put(name, value);
+        }
+        changedAttributes.add(name);
+    }
+
+    @Override
+    public void removeAttribute(String name) {
+        setAttribute(name, null);
+    }
+
+    @Override
+    public Instant getCreationTime() {
+        return created;
+    }
+
+    @Override
+    public void setLastAccessedTime(Instant time) {
+        renewal = time.isBefore(Instant.now().minusSeconds(1)) ? Renewal.FROM_LAST_ACCESS : Renewal.FROM_NOW;
+        accessed = time;
+    }
+
+    /** Returns the time of the last access. In a session that was just loaded, it may be early by up to a quarter of the timeout. */
+    @Override
+    public Instant getLastAccessedTime() {
+        return accessed;
+    }
+
+    /** Sets the timeout. As in Spring's own repositories, a negative one means that the session never expires, and zero ends it. */
+    @Override
+    public void setMaxInactiveInterval(Duration interval) {
+        Duration wanted = bounded(Objects.requireNonNull(interval, "interval"));
+        if (renewal == Renewal.NONE && !wanted.equals(timeout)) {
+            renewal = Renewal.FROM_NOW;
+        }
+        timeout = wanted;
+    }
+
+    @Override
+    public Duration getMaxInactiveInterval() {
+        return timeout;
+    }
+
+    @Override
+    public boolean isExpired() {
+        Instant end = renewal == Renewal.NONE && saved.expires() != null ? saved.expires() : accessed.plus(timeout);
+        return !timeout.isNegative() && !Instant.now().isBefore(end);
+    }
+
+    Saved saved() {
+        return saved;
+    }
+
+    Renewal renewal() {
+        return renewal;
+    }
+
+    /** Returns whether the application has ended the session through its timeout or its access time. A slow request alone does not. */
+    boolean isExpiredOnPurpose() {
+        return timeout.isZero() || renewal == Renewal.FROM_LAST_ACCESS && isExpired();
+    }
+
+    /**
+     * Returns the session's current values, and serializes only the attributes that were set. The access time is updated only together with
+     * another change, so the result equals the saved values whenever a touch is enough.
+     *
+     * @param user returns the hash of the principal's name, or null
+     */
+    SessionValues serialize(AshlarSerializer serializer, Supplier<String> user) {
+        Map<String, ByteBuffer> fields = new HashMap<>(saved.values().fields());
+        for (String name : changedAttributes) {
+            Object value = attributes.get(name);
+            try {
+                setField(fields, SessionValues.ATTRIBUTE + name, value == null ? null : ByteBuffer.wrap(serializer.serialize(value)));
+            } catch (IOException e) {
+                throw new IllegalArgumentException("cannot serialize the session attribute '" + name + "': " + e, e);
+            }
+        }
+        if (!changedAttributes.isEmpty()) {
+            String hash = user.get();
+            setField(fields, SessionValues.USER, hash == null ? null : SessionValues.encode(hash));
+        }
+        fields.put(SessionValues.CREATED, SessionValues.encode(created.toEpochMilli()));
+        fields.put(SessionValues.TIMEOUT, SessionValues.encode(timeout.toMillis()));
+        if (!fields.equals(saved.values().fields()) || !id.equals(saved.id()) || renewal == Renewal.FROM_LAST_ACCESS || isAccessUnrecorded()) {
+            fields.put(SessionValues.ACCESSED, SessionValues.encode(accessed.toEpochMilli()));
+        }
+        return new SessionValues(fields);
+    }
+
+    /** A session without an expiry is never touched, so its access time is written from time to time instead. */
+    private boolean isAccessUnrecorded() {
+        return timeout.isNegative() && accessed.isAfter(saved.values().accessed().plus(Duration.ofMinutes(10)));
+    }
+
+    private static void setField(Map<String, ByteBuffer> fields, String name, ByteBuffer value) {
+        fields.compute(name, (key, old) -> value);
+    }
+
+    void markSaved(Saved now) {
+        saved = now;
+        renewal = Renewal.NONE;
+        changedAttributes.clear();
+    }
+}

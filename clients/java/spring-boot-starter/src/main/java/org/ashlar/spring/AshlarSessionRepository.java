@@ -1,0 +1,191 @@
+package org.ashlar.spring;
+
+import static org.ashlar.spring.SessionTable.recordOf;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
+import org.ashlar.client.Entry;
+import org.ashlar.client.OutcomeUnknownException;
+import org.ashlar.client.Store;
+import org.ashlar.client.UnavailableException;
+import org.ashlar.spring.AshlarSession.Saved;
+import org.springframework.session.FindByIndexNameSessionRepository;
+import org.springframework.session.MapSession;
+import org.springframework.session.PrincipalNameIndexResolver;
+import org.springframework.session.SessionIdGenerator;
+import org.springframework.session.UuidSessionIdGenerator;
+import org.springframework.util.Assert;
+
+/**
+ * Stores Spring Session's sessions in a table with the default resolver. Concurrent requests keep each other's changes to different
+ * attributes, and a session that has ended never comes back. It publishes no session events.
+ */
+public final class AshlarSessionRepository implements FindByIndexNameSessionRepository<AshlarSession> {
+    private final String prefix;
+    private final AshlarSerializer serializer;
+    private final SessionIndex index; // null if there is no index table
+    private final SessionTable table;
+    private final SessionUpdates updates;
+    private final PrincipalNameIndexResolver<AshlarSession> principals = new PrincipalNameIndexResolver<>();
+    // Maps each new ID that has not been saved yet to the session's stored ID, so that a logout in the same request ends the stored
+    // session. A key is the string that the session holds, so the entry disappears with the session.
+    private final Map<String, String> unsavedIds = Collections.synchronizedMap(new WeakHashMap<>());
+    private final RepeatedWarning unreadable = new RepeatedWarning("A stored session cannot be read, and counts as missing");
+    private final RepeatedWarning notExtended = new RepeatedWarning("The lifetime of a session was not extended, which the next request repeats");
+    private final RepeatedWarning noIndex = new RepeatedWarning("Finding the sessions of a user scans the whole table");
+    private volatile Duration defaultTimeout = MapSession.DEFAULT_MAX_INACTIVE_INTERVAL;
+    private volatile SessionIdGenerator idGenerator = UuidSessionIdGenerator.getInstance();
+
+    /**
+     * Creates a repository. This sends no request.
+     *
+     * @param indexTable a table with the group separator {@code /}, or null to find a user's sessions by scanning all sessions
+     * @param namespace repositories share sessions only if they have the same namespace
+     */
+    public AshlarSessionRepository(Store store, String table, String indexTable, String namespace, AshlarSerializer serializer) {
+        Assert.hasText(table, "the name of the session table must not be empty");
+        Assert.isTrue(indexTable == null || !indexTable.isBlank(), "the name of the session index table must not be empty");
+        this.serializer = Objects.requireNonNull(serializer, "serializer");
+        prefix = KeyNames.prefix("session", namespace);
+        index = indexTable == null ? null : new SessionIndex(store.table(indexTable));
+        this.table = new SessionTable(store.table(table, new SessionFormat(unreadable)), prefix, index);
+        updates = new SessionUpdates(this.table);
+    }
+
+    /** Sets the timeout of new sessions, which is 30 minutes by default. A negative one means that they never expire. */
+    public void setDefaultMaxInactiveInterval(Duration timeout) {
+        Assert.isTrue(!timeout.isZero(), "a session timeout of 0 would end every session at once: use -1 for sessions that never expire");
+        defaultTimeout = timeout;
+    }
+
+    /** Sets the source of session IDs, which must be unique and have at most 250 characters. The default is random UUIDs. */
+    public void setSessionIdGenerator(SessionIdGenerator generator) {
+        idGenerator = Objects.requireNonNull(generator, "generator");
+    }
+
+    @Override
+    public AshlarSession createSession() {
+        return new AshlarSession(newIdFor(null), defaultTimeout, this::newIdFor);
+    }
+
+    private String newIdFor(String storedId) {
+        String id = idGenerator.generate();
+        Assert.state(KeyNames.isStorable(id), "the SessionIdGenerator must return valid Unicode text of at most 250 characters");
+        if (storedId != null) {
+            unsavedIds.put(id, storedId);
+        }
+        return id;
+    }
+
+    @Override
+    public void save(AshlarSession session) {
+        Saved saved = session.saved();
+        String id = session.getId();
+        if (session.isExpiredOnPurpose()) {
+            if (saved.id() != null) {
+                updates.end(saved.id());
+            }
+            return;
+        }
+        SessionValues values = session.serialize(serializer, () -> userHash(principals.resolveIndexValueFor(session)));
+        SessionChanges changes = new SessionChanges(saved.values(), values);
+        Instant expires;
+        if (saved.id() == null) {
+            expires = expiryOf(updates.create(id, values, session.renewal()));
+        } else if (!id.equals(saved.id())) {
+            expires = expiryOf(updates.move(saved.id(), id, changes, session.renewal()));
+            unsavedIds.remove(id);
+        } else if (!values.equals(saved.values())) {
+            expires = expiryOf(updates.update(id, changes, session.renewal()));
+        } else {
+            expires = session.renewal() == Renewal.FROM_NOW ? extend(saved) : saved.expires();
+        }
+        session.markSaved(new Saved(id, values, expires));
+    }
+
+    /** Ensures that an unchanged session has its whole timeout left, and returns its expiry. */
+    private Instant extend(Saved saved) {
+        Duration timeout = saved.values().timeout();
+        if (timeout.isNegative() || saved.expires() != null && saved.expires().isAfter(Instant.now().plus(timeout))) {
+            return saved.expires();
+        }
+        try {
+            return expiryOf(SessionTable.retrying(() -> table.touch(saved.id(), saved.values())));
+        } catch (UnavailableException | OutcomeUnknownException e) {
+            notExtended.log(e);
+            return saved.expires();
+        }
+    }
+
+    @Override
+    public AshlarSession findById(String id) {
+        return id != null && KeyNames.isStorable(id) ? sessionOf(table.read(id)) : null;
+    }
+
+    private AshlarSession sessionOf(Entry<SessionRecord> entry) {
+        if (!recordOf(entry).isLive()) {
+            return null;
+        }
+        try {
+            return new AshlarSession(new Saved(table.idOf(entry), entry.value().values(), expiryOf(entry)), serializer, this::newIdFor);
+        } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError e) {
+            // The session stays stored, because during a rolling upgrade other instances can still read it.
+            unreadable.log(e);
+            return null;
+        }
+    }
+
+    @Override
+    public void deleteById(String id) {
+        if (id == null || !KeyNames.isStorable(id)) {
+            return;
+        }
+        String storedId = unsavedIds.get(id);
+        if (storedId != null) {
+            updates.end(storedId);
+        }
+        updates.end(id);
+    }
+
+    @Override
+    public Map<String, AshlarSession> findByIndexNameAndIndexValue(String indexName, String indexValue) {
+        Map<String, AshlarSession> found = new HashMap<>();
+        if (!PRINCIPAL_NAME_INDEX_NAME.equals(indexName) || indexValue == null) {
+            return found;
+        }
+        String user = userHash(indexValue);
+        for (String id : candidateIds(user)) {
+            Entry<SessionRecord> entry = table.read(id);
+            AshlarSession session = user.equals(recordOf(entry).values().user()) ? sessionOf(entry) : null;
+            if (session != null) {
+                found.put(id, session);
+            } else if (index != null && recordOf(entry).hasEnded()) {
+                index.remove(user, id); // A session that is merely missing stays listed, because it may be about to be written.
+            }
+        }
+        return found;
+    }
+
+    private List<String> candidateIds(String user) {
+        if (index != null) {
+            return index.sessionIds(user);
+        }
+        noIndex.log("set ashlar.session.index-table to a table that was created with `--group-by /`");
+        return table.scanFor(user).toList();
+    }
+
+    private String userHash(String principal) {
+        return principal == null ? null : KeyNames.hash(prefix + principal);
+    }
+
+    private static Instant expiryOf(Entry<?> entry) {
+        return entry.expires().orElse(null);
+    }
+}

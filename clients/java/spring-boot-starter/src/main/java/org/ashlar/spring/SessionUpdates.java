@@ -1,0 +1,116 @@
+package org.ashlar.spring;
+
+import static org.ashlar.spring.SessionTable.recordOf;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.ashlar.client.AshlarException;
+import org.ashlar.client.Entry;
+
+/**
+ * Creates, changes, moves and ends sessions while other requests do the same. The rules are those of docs/clients.md, "Sessions".
+ *
+ * <p>When a session moves to a new ID, as at a login, the old ID gets an end marker that names the new one. Only requests that were
+ * already in progress follow the marker, and they never see the new ID or what was stored under it. A client that knows the old ID
+ * therefore cannot reach the logged-in session.
+ */
+final class SessionUpdates {
+    private static final int MAX_FOLLOWED_IDS = 32;
+
+    private final SessionTable table;
+
+    SessionUpdates(SessionTable table) {
+        this.table = table;
+    }
+
+    Entry<SessionRecord> create(String id, SessionValues values, Renewal renewal) {
+        Entry<SessionRecord> entry = table.read(id);
+        SessionRecord record = recordOf(entry);
+        // The session itself may be there already, if an earlier attempt to save it has failed with an unknown outcome.
+        if (record.isLive() && !record.values().agreesWith(values, SessionValues.CREATED)) {
+            throw new IllegalStateException("the new session's ID is already in use: the SessionIdGenerator must return unique IDs");
+        }
+        return record.hasEnded() ? entry : table.write(entry, values, renewal);
+    }
+
+    /** Applies the changes to the stored session. If it has moved, only the removals reach the new ID, and if it has ended, nothing is written. */
+    Entry<SessionRecord> update(String id, SessionChanges changes, Renewal renewal) {
+        return SessionTable.retrying(() -> {
+            Entry<SessionRecord> entry = table.read(id);
+            SessionRecord record = recordOf(entry);
+            if (!record.isLive()) {
+                forwardRemovals(record, changes);
+                return entry;
+            }
+            SessionValues values = changes.applyTo(record.values());
+            Entry<SessionRecord> written = table.write(entry, values, renewal);
+            if (!values.agreesWith(record.values(), SessionValues.TIMEOUT)) {
+                try {
+                    return table.read(id); // This merges any concurrent write, whose TTL differs from the new one.
+                } catch (AshlarException e) {
+                    return written; // The write stands, and the next request does the merge.
+                }
+            }
+            return written;
+        });
+    }
+
+    private void forwardRemovals(SessionRecord marker, SessionChanges changes) {
+        for (Entry<SessionRecord> successor : liveSuccessors(marker)) {
+            SessionValues current = successor.value().values();
+            SessionValues values = changes.applyRemovalsTo(current);
+            if (!values.equals(current)) {
+                table.write(successor, values, Renewal.NONE);
+            }
+        }
+    }
+
+    /**
+     * Stores the session under a new ID, with the changes of this and of concurrent requests, and then ends the old ID. If the session has
+     * been logged out or has expired, the new one gets only the attributes that this request has added.
+     */
+    Entry<SessionRecord> move(String oldId, String newId, SessionChanges changes, Renewal renewal) {
+        SessionRecord old = recordOf(table.read(oldId));
+        // If another request has already moved the session, as when a login is sent twice, this one continues with what it knows.
+        SessionValues inherited = old.isLive() ? old.values()
+                : liveSuccessors(old).stream().findFirst().map(entry -> changes.knownPartOf(entry.value().values())).orElse(SessionValues.NONE);
+        SessionValues stored = changes.applyTo(inherited);
+        Entry<SessionRecord> entry = create(newId, stored, renewal);
+
+        List<SessionRecord> seen = new ArrayList<>(table.markEnded(oldId, SessionRecord.movedTo(newId)));
+        if (SessionRecord.merge(seen).state() == SessionRecord.State.LOGGED_OUT) {
+            inherited = SessionValues.NONE;
+        } else if (old.isLive()) {
+            seen.add(old);
+            inherited = SessionRecord.merge(seen.stream().filter(SessionRecord::isLive).toList()).values();
+        }
+        SessionValues corrected = changes.applyTo(inherited); // It differs if another request wrote or logged out during the move.
+        return corrected.equals(stored) ? entry : update(newId, new SessionChanges(stored, corrected), Renewal.FROM_NOW);
+    }
+
+    /** Ends a session, even if another request has just moved it to a new ID. */
+    void end(String id) {
+        List<String> ids = new ArrayList<>(List.of(id));
+        for (int i = 0; i < ids.size() && i < MAX_FOLLOWED_IDS; i++) {
+            addSuccessors(SessionRecord.merge(table.markEnded(ids.get(i), SessionRecord.LOGGED_OUT)), ids);
+        }
+    }
+
+    private List<Entry<SessionRecord>> liveSuccessors(SessionRecord marker) {
+        List<Entry<SessionRecord>> found = new ArrayList<>();
+        List<String> ids = new ArrayList<>(marker.state() == SessionRecord.State.MOVED ? marker.successors() : List.of());
+        for (int i = 0; i < ids.size() && i < MAX_FOLLOWED_IDS; i++) {
+            Entry<SessionRecord> entry = table.read(ids.get(i));
+            if (recordOf(entry).isLive()) {
+                found.add(entry);
+            } else if (recordOf(entry).state() == SessionRecord.State.MOVED) {
+                addSuccessors(entry.value(), ids);
+            }
+        }
+        return found;
+    }
+
+    private static void addSuccessors(SessionRecord marker, List<String> ids) {
+        marker.successors().stream().filter(id -> !ids.contains(id)).forEach(ids::add);
+    }
+}
