@@ -31,8 +31,9 @@ operator_modules = declare_dependency(link_with: operator_modules_library, depen
 # The HTTP server, and the console's page and guard, which the playground of `ashlar` uses too.
 console_files = custom_target('console_files', output: 'console_files.cc', depfile: 'console_files.d',
   input: 'console/embed.py', command: [find_program('python3'), '@INPUT@', meson.current_source_dir() / 'console/pages', '@OUTPUT@', '@DEPFILE@'])
-http_server_library = static_library('ashlar-http-server', console_files, 'console/request_guard.cc', 'http/http_connection.cc', 'http/http_server.cc',
-  'http/request_target.cc', 'http/response_text.cc', cpp_args: program_args, dependencies: host_ports, include_directories: server_folders)
+http_server_library = static_library('ashlar-http-server', console_files, 'console/request_guard.cc', 'http/http_connection.cc',
+  'http/http_connection_request.cc', 'http/http_server.cc', 'http/http_stream.cc', 'http/request_target.cc', 'http/response_text.cc',
+  cpp_args: program_args, dependencies: host_ports, include_directories: server_folders)
 http_server = declare_dependency(link_with: http_server_library, dependencies: host_ports, include_directories: server_folders)
 
 server_needs = [operator_modules, host, http_server, token_entry]

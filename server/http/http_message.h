@@ -18,10 +18,10 @@ inline constexpr std::size_t http_header_bytes = 65'536;
 
 /// The members are views into the connection's buffers, and are valid until the request is answered.
 struct HttpRequest {
-    bool is_post = false;  ///< False for GET and HEAD.
-    View path;             ///< Begins with a slash.
-    View query;            ///< The text after the question mark.
-    View body;             ///< Only a POST has a body.
+    bool is_post = false;
+    View path;   ///< Begins with a slash.
+    View query;  ///< The text after the question mark.
+    View body;   ///< Only a POST has a body.
     // The following header fields are empty if they were not sent.
     View host;
     View origin;
@@ -29,6 +29,10 @@ struct HttpRequest {
     View content_type;
     View authorization;
     const port::User* user = nullptr;  ///< Always set by HttpServer.
+    View traceparent{};
+    View user_agent{};
+    bool is_get = false;  ///< True for HEAD too.
+    Duration unread{0};   ///< How long the request waited in its socket because the event loop was stalled.
 };
 
 struct HttpResponse {

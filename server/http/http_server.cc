@@ -1,10 +1,15 @@
 #include "server/http/http_server.h"
 
+#include <poll.h>
+
 #include <algorithm>
 #include <boost/asio/error.hpp>
 
+#include "host/api/listener.h"
 #include "host/net/bound_port.h"
 #include "host/net/port_counters.h"
+#include "host/os/clocks.h"
+#include "kit/text.h"
 #include "server/http/http_connection.h"
 
 namespace ashlar::server {
@@ -12,40 +17,49 @@ namespace {
 
 constexpr Duration tick_each = milliseconds(250);
 constexpr Duration admit_retry = milliseconds(10);
+/// Bodies and responses up to this size are served even if the buffer budget is used up.
+constexpr std::size_t always_affordable_bytes = 16 * 1024;
 
 }  // namespace
 
 HttpServer::HttpServer(host::Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits,
-                       host::PortSecurity* security)
+                       host::PortSecurity* security, std::string name)
     : reactor_(reactor),
       pages_(std::move(pages)),
       limits_(limits),
       security_(security),
-      accepted_(host::PortCounters(meter, "http").accepted()),
-      refused_(host::PortCounters(meter, "http").refused("connections")),
-      failed_(host::PortCounters(meter, "http").accept_failed()),
-      open_(host::PortCounters(meter, "http").open()),
+      name_(std::move(name)),
+      streams_{reactor, host::PortCounters(meter, name_).received("received_bytes"),
+               host::PortCounters(meter, name_).sent("sent_bytes")},
+      accepted_(host::PortCounters(meter, name_).accepted()),
+      refused_(host::PortCounters(meter, name_).refused("connections")),
+      refused_for_address_(host::PortCounters(meter, name_).refused("connections_per_address")),
+      failed_(host::PortCounters(meter, name_).accept_failed()),
+      open_(host::PortCounters(meter, name_).open()),
       acceptor_(reactor.io()),
       ticker_(reactor),
-      retry_(reactor) {}
-
-HttpServer::~HttpServer() {
-    const std::vector<std::shared_ptr<HttpConnection>> all = connections_;
-    for (const auto& connection : all) connection->close();
+      retry_(reactor) {
+    for (std::size_t i = 0; i < closed_.size(); ++i)
+        closed_[i] = &host::PortCounters(meter, name_).closed(host::close_reason_names[i]);
 }
 
-Bytes& HttpServer::plain_scratch() {
-    constexpr std::size_t read_most = 16 * 1024;
-    if (plain_scratch_.empty()) plain_scratch_.resize(read_most + host::TlsSession::more_room);
-    return plain_scratch_;
+HttpServer::~HttpServer() {
+    for (const auto& connection : all_connections()) connection->close(host::CloseReason::shutdown);
+}
+
+/// Returns a copy, so that the caller may close connections.
+std::vector<std::shared_ptr<HttpConnection>> HttpServer::all_connections() const {
+    std::vector<std::shared_ptr<HttpConnection>> all(idle_.begin(), idle_.end());
+    all.insert(all.end(), busy_.begin(), busy_.end());
+    return all;
 }
 
 Result<std::string> HttpServer::bind(const host::ListenAddress& address) {
-    return host::bind_port(acceptor_, address, "http");
+    return host::bind_port(acceptor_, address, name_);
 }
 
 Result<void> HttpServer::serve() {
-    if (auto listening = host::listen_port(acceptor_, "http"); !listening) return listening;
+    if (auto listening = host::listen_port(acceptor_, name_); !listening) return listening;
     accept();
     tick();
     return {};
@@ -59,14 +73,56 @@ HttpPort HttpServer::release() {
     return out;
 }
 
-Result<void> HttpServer::take(HttpPort port) {
+Result<void> HttpServer::adopt(HttpPort port) {
     boost::system::error_code error;
     acceptor_.assign(port.protocol, port.socket.get(), error);
-    if (error) return fail(Code::io, "cannot continue listening for http: " + error.message());
+    if (error) return fail(Code::io, kit::text("cannot continue listening for ", name_, ": ", error.message()));
     port.socket.release();
     accept();
     tick();
     return {};
+}
+
+void HttpServer::finish_responses(Duration patience) {
+    const Instant until = host::steady_now() + patience;
+    for (Duration left = patience; left.us > 0; left = until - host::steady_now()) {
+        std::vector<pollfd> unfinished;
+        for (const auto& connection : busy_)
+            if (HttpStream& stream = connection->stream(); stream.flush() && stream.unsent_bytes() != 0)
+                unfinished.push_back({stream.descriptor(), POLLOUT, 0});
+        if (unfinished.empty()) return;
+        (void)::poll(unfinished.data(), unfinished.size(), static_cast<int>(left.us / 1000 + 1));
+    }
+}
+
+HttpResponse HttpServer::error_response(unsigned status, View message) const {
+    return gate_ ? gate_->error_response(status, message) : HttpResponse{status, kit::text(message, "\n")};
+}
+
+View HttpServer::date() {
+    const WallTime wall = reactor_.now().wall;
+    if (const std::int64_t second = wall.us / 1'000'000; std::exchange(date_second_, second) != second)
+        date_ = host::utc_text(wall, "%a, %d %b %Y %H:%M:%S GMT");
+    return date_;
+}
+
+/// Large bodies may use only half of the budget, so that slow uploads cannot lock out the other port's clients. One
+/// body alone may always be as large as the limit on its size allows.
+bool HttpServer::charge_body(std::size_t& charged, std::size_t bytes) {
+    const std::size_t others = charged_ - charged;
+    if (gate_ && bytes > always_affordable_bytes &&
+        (gate_->buffers.met() || (others != 0 && others + bytes > gate_->buffers.limit / 2)))
+        return false;
+    charge_response(charged, bytes);
+    return true;
+}
+
+bool HttpServer::charge_response(std::size_t& charged, std::size_t bytes) {
+    if (!gate_) return true;
+    charged_ = charged_ - charged + bytes;
+    gate_->buffers.used = gate_->buffers.used - charged + bytes;
+    charged = bytes;
+    return bytes <= always_affordable_bytes || !gate_->buffers.met();
 }
 
 void HttpServer::accept() {
@@ -86,48 +142,77 @@ void HttpServer::accept() {
     });
 }
 
-/// Admits the waiting connection if there is room for it. Until then, no further connection is accepted.
+/// Admits the waiting connection if there is room for it. Until then, no further connection is accepted. A connection
+/// over the limit for its address does not wait, because it would hold up the other addresses.
 void HttpServer::admit_waiting() {
-    if (connections_.size() < limits_.connections || make_room())
-        admit(std::move(*waiting_));
-    else if (now() - waiting_since_ > limits_.reply)
-        refused_.add();
-    else
-        return retry_.after(admit_retry, [this] { admit_waiting(); });
+    boost::system::error_code gone;
+    const boost::asio::ip::address from = host::remote_address(*waiting_, gone);
+    if (!gone && has_room_for(from)) {
+        if (connection_count() < limits_.connections || make_room(nullptr))
+            admit(std::move(*waiting_), from);
+        else if (now() - waiting_since_ > limits_.reply)
+            refused_.add();
+        else
+            return retry_.after(admit_retry, [this] { admit_waiting(); });
+    }
     waiting_.reset();
     if (acceptor_.is_open()) accept();
 }
 
-void HttpServer::admit(boost::asio::ip::tcp::socket socket) {
+bool HttpServer::has_room_for(const boost::asio::ip::address& from) {
+    const std::size_t limit = limits_.connections_per_address;
+    const auto known = per_address_.find(from);
+    if (limit >= limits_.connections || known == per_address_.end() || known->second < limit || make_room(&from))
+        return true;
+    refused_for_address_.add();
+    if (security_ != nullptr)
+        security_->log_connection_warning(
+            from, name_,
+            kit::text("this address has reached its limit of ", limit,
+                      " connections (limits.connections_per_address), and none of them is idle"));
+    return false;
+}
+
+void HttpServer::admit(boost::asio::ip::tcp::socket socket, const boost::asio::ip::address& from) {
     accepted_.add();
     if (security_ != nullptr) security_->accepted();
-    connections_.push_back(std::make_shared<HttpConnection>(*this, std::move(socket)));
-    open_.set(static_cast<std::int64_t>(connections_.size()));
-    const std::shared_ptr<HttpConnection> connection = connections_.back();
+    const auto connection = std::make_shared<HttpConnection>(*this, std::move(socket), from);
+    connection->position = idle_.insert(idle_.end(), connection);
+    ++per_address_[from];
+    open_.set(static_cast<std::int64_t>(connection_count()));
     connection->start();
 }
 
-/// Closes the connection that has been idle longest. Returns false if each has a request under way or about to arrive.
-bool HttpServer::make_room() {
-    std::shared_ptr<HttpConnection> oldest;
-    for (const auto& connection : connections_)
-        if ((oldest == nullptr || connection->idle_since() < oldest->idle_since()) && connection->can_make_room())
-            oldest = connection;
-    if (oldest == nullptr) return false;
-    oldest->close();
-    return true;
+/// Closes the connection that has been idle longest, among those of the address `from` unless that is null. Returns
+/// false if each has a request under way or about to arrive.
+bool HttpServer::make_room(const boost::asio::ip::address* from) {
+    for (const auto& connection : idle_) {
+        if (now() - connection->since() < limits_.next_request) break;
+        if ((from != nullptr && connection->address() != *from) || !connection->can_make_room()) continue;
+        const std::shared_ptr<HttpConnection> evicted = connection;
+        evicted->close(host::CloseReason::made_room);
+        return true;
+    }
+    return false;
 }
 
-void HttpServer::closed(HttpConnection& connection) {
+void HttpServer::relist(HttpConnection& connection, bool was_idle) {
+    Connections& to = connection.is_idle() ? idle_ : busy_;
+    to.splice(to.end(), was_idle ? idle_ : busy_, connection.position);
+}
+
+void HttpServer::closed(HttpConnection& connection, host::CloseReason why) {
     if (security_ != nullptr) security_->closed(connection.peer());
-    std::erase_if(connections_, [&](const auto& one) { return one.get() == &connection; });
-    open_.set(static_cast<std::int64_t>(connections_.size()));
+    closed_[static_cast<std::size_t>(why)]->add();
+    if (const auto known = per_address_.find(connection.address()); --known->second == 0) per_address_.erase(known);
+    (connection.is_idle() ? idle_ : busy_).erase(connection.position);
+    open_.set(static_cast<std::int64_t>(connection_count()));
 }
 
 void HttpServer::tick() {
-    ticker_.after(tick_each, [this] {
-        const std::vector<std::shared_ptr<HttpConnection>> all = connections_;
-        for (const auto& connection : all) connection->sweep(now());
+    ticker_.after(tick_each, [this, due = now() + tick_each] {
+        const Instant at = now();
+        for (const auto& connection : all_connections()) connection->sweep(at, std::max(at, due) - due);
         if (!accepting_ && !waiting_ && acceptor_.is_open()) accept();
         tick();
     });

@@ -4,7 +4,6 @@
 
 #include <boost/beast/http/status.hpp>
 
-#include "host/os/clocks.h"
 #include "kit/text.h"
 
 namespace ashlar::server {
@@ -14,11 +13,15 @@ std::string response_text(const HttpResponse& response, const ResponseFrame& fra
     const View connection = !frame.keeps_open ? "Connection: close\r\n"
                             : frame.is_old    ? "Connection: keep-alive\r\n"
                                               : "";
-    return kit::text("HTTP/1.1 ", response.status, " ", View(reason.data(), reason.size()),
-                     "\r\nDate: ", host::utc_text(frame.date, "%a, %d %b %Y %H:%M:%S GMT"),
-                     "\r\nContent-Type: ", response.type, "\r\nContent-Length: ", response.body.size(),
-                     "\r\nCache-Control: no-store\r\n", response.headers, connection, "\r\n",
-                     frame.has_body ? View(response.body) : View());
+    constexpr std::size_t usual_header_bytes = 256;
+    std::string out;
+    out.reserve(usual_header_bytes + response.headers.size() + response.body.size());
+    const auto append = [&out](const auto&... pieces) { (kit::put_text(out, pieces), ...); };
+    append("HTTP/1.1 ", response.status, " ", View(reason.data(), reason.size()), "\r\nDate: ", frame.date,
+           "\r\nContent-Type: ", response.type, "\r\nContent-Length: ", response.body.size(),
+           "\r\nCache-Control: no-store\r\n", response.headers, connection, "\r\n",
+           frame.has_body ? View(response.body) : View());
+    return out;
 }
 
 }  // namespace ashlar::server

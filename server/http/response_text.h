@@ -8,7 +8,7 @@
 namespace ashlar::server {
 
 struct ResponseFrame {
-    WallTime date;
+    View date;               ///< The value of the Date header.
     bool has_body = true;    ///< False for a response to HEAD.
     bool keeps_open = true;  ///< False if the connection closes after the response.
     bool is_old = false;     ///< The client uses HTTP/1.0, which needs an explicit keep-alive header.

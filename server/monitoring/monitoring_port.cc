@@ -31,7 +31,7 @@ Result<void> MonitoringPort::serve(const NodeInfo& node, host::PendingCalls& cal
         if (refused) answer(*refused);
         return refused || console_->serve(request, answer);
     });
-    if (auto served = server_.take(starting_->hand_over()); !served) return without(served.error());
+    if (auto served = server_.adopt(starting_->hand_over()); !served) return without(served.error());
     return {};
 }
 

@@ -224,7 +224,7 @@ TEST_F(HttpServerTest, IncompleteRequestsAndIdleConnectionsTimeOut) {
     serve(limits);
     const host::FileDescriptor slow = connect();
     send(slow, "GET /");
-    EXPECT_EQ(read(slow, "until it is closed"), "");
+    EXPECT_EQ(read(slow, "until it is closed").substr(9, 3), "408");
     EXPECT_EQ(read(connect(), "until it is closed"), "");
 }
 
@@ -298,7 +298,7 @@ TEST_F(HttpServerTest, TheStartupServerHandsOverItsPortWithoutDroppingConnection
     // Wait until the connection has been accepted, because otherwise it would go to the new server.
     while (meter_.counter("front_http_accepted").value.load() < 4) std::this_thread::yield();
     server_.emplace(reactor_, meter_, [](View path) { return HttpResponse{200, "new" + std::string(path)}; });
-    ASSERT_TRUE(server_->take(starting->hand_over()).has_value());
+    ASSERT_TRUE(server_->adopt(starting->hand_over()).has_value());
     run();
     const host::FileDescriptor late = connect();
     send(late, "GET /ready HTTP/1.1\r\nHost: h\r\n\r\n");
