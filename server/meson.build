@@ -49,5 +49,11 @@ server_library = static_library('ashlar-server',
   'admin_api/slow_requests.cc', 'console/slow_json.cc', 'offline/convert_command.cc', 'offline/engine_conversion.cc', 'offline/entry_copy.cc',
   'tokens/expiry_warnings.cc', 'tokens/token_authenticator.cc',
   cpp_args: program_args, dependencies: server_needs)
-server = declare_dependency(link_with: server_library, dependencies: server_needs)
+
+openapi_source = configure_file(input: 'http_api/openapi.cc.in', output: 'openapi.cc',
+  configuration: {'DESCRIPTION': import('fs').read('http_api/openapi.json')})
+http_api_library = static_library('ashlar-http-api', openapi_source, 'http_api/api_port.cc', 'http_api/api_request.cc',
+  'http_api/api_response.cc', 'http_api/json_reader.cc', 'http_api/json_text.cc',
+  cpp_args: program_args, dependencies: server_needs)
+server = declare_dependency(link_with: [http_api_library, server_library], dependencies: server_needs)
 subdir('main')

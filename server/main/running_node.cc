@@ -19,6 +19,7 @@
 #include "kit/text.h"
 #include "node/interfaces.h"
 #include "server/admin_api/admin_handler.h"
+#include "server/http_api/api_port.h"
 #include "server/inspect/stop_check.h"
 #include "server/main/startup_report.h"
 #include "server/monitoring/monitoring_port.h"
@@ -152,6 +153,7 @@ private:
     host::BufferBudget admin_budget_{16 << 20};
     host::Listener admin_{
         {reactor_, admin_handler_, admin_budget_, meter_, log_, &security_}, "admin", host::admin_limits(config_)};
+    ApiPort api_{info_, reactor_, meter_, security_, host_.calls(), loop_, host_.buffers()};
     /// Reports the node's state to systemd from the event loop, so that a stuck loop trips the watchdog and is
     /// restarted.
     ServiceReport report_{reactor_, process_.service, [this] { return health(); }};
@@ -181,6 +183,7 @@ Result<void> RunningNode::run() {
     }
     report_.ready();
     loop_.run();
+    api_.finish_responses();
     log_.write(LogLevel::info, "stopped");
     return {};
 }
@@ -190,7 +193,7 @@ Result<void> RunningNode::bind_ports() {
     auto admin_at = admin_.bind(setup_.admin);
     if (!admin_at) return admin_at.error();
     admin_at_ = std::move(*admin_at);
-    return {};
+    return api_.bind();
 }
 
 void RunningNode::watch_for_alarms() {
@@ -210,6 +213,7 @@ void RunningNode::watch_signals() {
         log_.write(LogLevel::info, "stopping: closing the ports and syncing all data to disk");
         host_.stop_accepting();
         admin_.stop_accepting();
+        api_.stop_accepting();
         process_.ready_file.remove();
     });
     loop_.on_end([this] {
@@ -233,8 +237,9 @@ Result<void> RunningNode::serve_ports() {
                          state.agreed.tables.size(), " tables in ", config_.section("node").text("data_directory")));
     if (auto served = host_.serve(); !served) return served;
     if (auto served = admin_.serve(); !served) return served;
-    if (auto served = start_.http.serve(info_, host_.calls(), [this] { return loop_.is_stopping(); }); !served)
-        return served;
+    const auto is_stopping = [this] { return loop_.is_stopping(); };
+    if (auto served = api_.serve(is_stopping); !served) return served;
+    if (auto served = start_.http.serve(info_, host_.calls(), is_stopping); !served) return served;
     log_.write(LogLevel::info, start_line(last_stop_, state.incarnation, host_.node()->facts().engine,
                                           host_.node()->storage().engine.figures(), host::steady_now() - start_.began));
     return {};
@@ -244,7 +249,7 @@ Result<void> RunningNode::serve_ports() {
 /// program that waits for the ready line finds the log complete.
 Result<void> RunningNode::announce_ready() {
     const std::string line = kit::text("ready: clients ", host_.clients_at(), " admin ", admin_at_,
-                                       host_.transports().told(), start_.http.told());
+                                       host_.transports().told(), start_.http.told(), api_.ready_text());
     constexpr Duration patience = seconds(1);
     (void)log_.drain(patience);
     pollfd out{STDOUT_FILENO, POLLOUT, 0};
@@ -312,6 +317,7 @@ std::string RunningNode::use_settings(Keys keys) {
     std::string told = use_keys(std::move(keys));
     log_.set_least(host::log_level_of(config_.section("log").text("level")));
     host_.limits_changed();
+    api_.limits_changed();
     admin_.limit(host::admin_limits(config_));
     return told;
 }

@@ -13,7 +13,7 @@ import sys
 
 # Packages that need not be listed: build-essential or meson depends on them, or only tests use them.
 ASSUMED = {"g++", "dpkg-dev", "ninja-build", "python3-thrift", "python3-six", "iproute2", "valgrind", "redis-tools", "ccache",
-           "sslscan", "cmake", "openssl", "git"}
+           "sslscan", "cmake", "openssl", "git", "curl"}
 
 
 def installed_by_setup(root: pathlib.Path) -> set[str]:

@@ -41,7 +41,7 @@ BLOCK = re.compile(r"(?P<skip>^ *<!-- not run -->\n+)?"
 REPORTS = re.compile(r"ashlar (status|ring|job|key explain|table (list|describe)|cluster (status|advice)|cert status)\b")
 PRINTS_DATA = re.compile(r"ashlar (get|scan|update|remove)\b")
 # The commands that may run as they are. Any other could change the machine on which the tests run, so a test has to replace it.
-HARMLESS = re.compile(r"(\w+=\S* +)*(ashlar|cat|cd|echo|export|grep|head|ls|mkdir|printf|tail|unset|wc)\b")
+HARMLESS = re.compile(r"(\w+=\S* +)*(ashlar|cat|cd|echo|export|grep|head|ls|mkdir|printf|tail|unset|wc)\b|curl [^:]*\$ASHLAR_API_URL/")
 OTHER_HOST = re.compile(r""" (-e|--endpoints|--admin)[ =](?!127\.|\$)|ASHLAR_(ENDPOINTS|ADMIN)=(?!127\.|\$)"""
                         r"""|\b(connect|Open)\(\[?["'](?!memory://|127\.|["'])""")
 IDENTIFIERS = re.compile(r"\d{4}-\d\d-\d\d[T ][\d:.-]+Z?|\b\d+(\.\d+){3}(:\d+)?|\b[0-9a-f]{16,}\b(:\d+)*"

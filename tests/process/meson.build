@@ -13,7 +13,8 @@ second_engine = get_option('b_sanitize') == 'none' ? [others['engine'][0]] : []
 process_cases = []
 if get_option('b_sanitize').contains('address')
   foreach name : ['backup', 'calls', 'centres', 'cli', 'cluster', 'cluster_strangers', 'crash', 'crdt', 'disk', 'elastic',
-                  'feed', 'flood', 'frames', 'groups', 'hostile', 'import', 'io_threads', 'network', 'repair', 'restore', 'tls']
+                  'feed', 'flood', 'frames', 'groups', 'hostile', 'http_api.', 'http_api_input', 'import', 'io_threads', 'network', 'repair',
+                  'restore', 'tls']
     process_cases += 'cases_' + name
   endforeach
 endif

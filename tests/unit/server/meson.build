@@ -1,5 +1,6 @@
 # The tests of the host's ports and logs are here too, because they need the same headers and libraries.
-server_test = executable('server_test', 'console/console_test.cc', 'http/http_server_test.cc', 'main/startup_report_test.cc',
+server_test = executable('server_test', 'console/console_test.cc', 'http/http_server_test.cc', 'http_api/api_codec_test.cc',
+  'main/startup_report_test.cc',
   'monitoring/metrics_test.cc', 'offline/hand_over_test.cc', 'status/cluster_health_test.cc', 'systemd/service_manager_test.cc',
   host_tests_with_threads, include_directories: include_directories('../host', '../host/thrift'), dependencies: [server, cli, gtest])
 test('unit server', server_test, suite: ['unit', 'threads'], protocol: 'gtest', timeout: 300)

@@ -1,0 +1,63 @@
+// The port `listen.api`, which serves the HTTP API. Use the class only on the event loop.
+//
+// A request becomes the same port::Request as a Thrift call, so the node applies permissions, rate limits and quotas
+// to it, and records it in the slow log and the audit log. Every call needs a bearer token, in every security mode.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "server/console/node_calls.h"
+#include "server/http/http_server.h"
+#include "server/http_api/api_request.h"
+#include "server/monitoring/node_pages.h"
+
+namespace ashlar::server {
+
+class ApiPort {
+public:
+    /// The arguments must outlive this object. If `listen.api` is empty, the methods do nothing.
+    ApiPort(const NodeInfo& node, host::Reactor& reactor, Meter& meter, host::PortSecurity& security,
+            host::PendingCalls& calls, host::EventSink& sink, host::BufferBudget& buffers);
+
+    /// Fails with io if the port is in use.
+    Result<void> bind();
+    /// `stopping` returns whether the node has been asked to stop. Connections then close after their next response,
+    /// so that clients move to other nodes.
+    Result<void> serve(std::function<bool()> stopping);
+    /// Applies the limits of a reloaded configuration.
+    void limits_changed();
+    /// Closes the listening socket. Open connections are still served.
+    void stop_accepting();
+    /// Gives clients a moment to read the rest of their responses. Call it after the event loop has stopped.
+    void finish_responses();
+    /// Returns " api HOST:PORT" for the ready line, or an empty string if the port is off.
+    std::string ready_text() const { return at_.empty() ? std::string() : " api " + at_; }
+
+private:
+    std::optional<HttpResponse> admit(const HttpRequest& request, port::User& user);
+    HttpResponse open_page(View path);
+    void serve_call(const ApiRoute& route, const HttpRequest& request, const HttpServer::Answer& answer);
+    Result<void> add_waiter(const std::string& address);
+    void remove_waiter(const std::string& address);
+    bool is_still_valid(const port::User& user) const;
+
+    const NodeInfo& node_;
+    Meter& meter_;
+    host::PendingCalls& pending_;
+    host::EventSink& sink_;
+    host::DeadlineRules deadlines_;
+    std::size_t batch_items_ = 0;
+    std::function<bool()> stopping_;
+    std::optional<NodePages> pages_;
+    std::optional<HttpServer> server_;
+    NodeCalls calls_;
+    /// The calls of `changes` that may be waiting for a write, in total and by address.
+    std::size_t waiters_ = 0;
+    std::map<std::string, std::size_t> waiters_by_address_;
+    std::string at_;
+};
+
+}  // namespace ashlar::server

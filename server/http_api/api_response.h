@@ -1,0 +1,27 @@
+// Encodes the node's replies and failures as responses of the HTTP API. The functions are pure, and openapi.json
+// describes what they produce.
+#pragma once
+
+#include "port/request.h"
+#include "server/http/http_message.h"
+
+namespace ashlar::server {
+
+inline constexpr const char* json_content_type = "application/json";
+
+/// What a response needs to know about its request.
+struct ApiAsked {
+    Bytes key;  ///< The key of a get.
+    bool keys_only = false;
+    /// The request goes to a serial table with a request ID, so that resending it cannot apply it twice.
+    bool is_idempotent = false;
+};
+ApiAsked api_asked_of(const port::Request& request);
+
+/// A condition that was not met is an error with status 409.
+HttpResponse api_reply(const port::Reply& reply, const ApiAsked& asked);
+HttpResponse api_failure(const port::Failure& failure, const ApiAsked& asked = {});
+/// Builds the error for a request that was rejected before it reached the node. The status determines the code.
+HttpResponse api_rejection(unsigned status, View message);
+
+}  // namespace ashlar::server
