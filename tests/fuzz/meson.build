@@ -4,6 +4,7 @@ fuzz_args = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize-recover=all']
 fuzzed_args = ['-fsanitize=fuzzer-no-link,address,undefined', '-fno-sanitize-recover=all']
 fuzzers = []
 subdir('host')
+subdir('http_api')
 subdir('kit')
 subdir('lsm')
 subdir('wire')

@@ -134,6 +134,22 @@ void frames() {
     put("fuzz_wire_frame", "frame", frame);
 }
 
+/// The first byte of each input is the number of the call.
+void http_bodies() {
+    char call = 0;
+    for (const View body : {R"({"key":"a\n\u00e9\ud83d\ude00","touch_s":5,"consistency":"one"})",
+                            R"({"key_base64":"/w==","value":"v","if_absent":true,"ttl_s":1})",
+                            R"({"key":"k","context":"AQI=","timeout_ms":100})",
+                            R"({"key":"k","amount":-12,"min":0,"max":9,"only_existing":false})",
+                            R"({"key":"k","request_id":"019b6a2e-5c00-7a31-9c4e-2f0d8b7a6c15"})", R"({"keys":["a","b"]})",
+                            R"({"items":[{"key":"a","value":"1"},{"key":"b","value_base64":"AA==","ttl_ms":9}]})",
+                            R"({"prefix":"a","from_key":"a","to_key":"b","reverse":true,"page":"AQ==","limit":1})",
+                            R"({"position":"AQ==","wait_ms":1,"share":1,"shares":2,"from_now":true})"}) {
+        put("fuzz_http_api", "call" + std::to_string(call), call + Bytes(body));
+        ++call;
+    }
+}
+
 }  // namespace
 
 int main(int count, char** arguments) {
@@ -147,5 +163,6 @@ int main(int count, char** arguments) {
     hints();
     positions();
     frames();
+    http_bodies();
     return 0;
 }
