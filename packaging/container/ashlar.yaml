@@ -9,4 +9,5 @@ listen:
   peers: '[::]:7313'
   background: '[::]:7314'
   http: '[::]:7315'
+  # The HTTP API is off. To enable it, set ASHLAR_LISTEN_API=[::]:7316 and publish that port.
   insecure_without_tls: yes-i-know  # has no effect when TLS is required

@@ -12,11 +12,15 @@ import unittest
 import yaml
 
 import chart
+from cases_tokens import ApiConnection
 from certificates import Authority, read
 from harness import PATIENCE_S, Cli, Workspace, wait_until
+from network import inside
 from pods import SETTINGS, Machines
 
 BACKUP = {"enabled": True, "claimName": "backups", "tlsSecretName": "client"}
+WEB = [{"podSelector": {"matchLabels": {"app": "web"}}}]
+API = {"api": {"enabled": True}, "networkPolicy": {"enabled": True, "api": WEB}}
 
 
 def node_environment(objects, record=None):
@@ -28,7 +32,7 @@ def node_environment(objects, record=None):
 class Rendering(unittest.TestCase):
     def test_the_chart_passes_lint(self):
         for values in ({}, {"tls": {"secretName": "nodes"}, "backup": BACKUP}, {"tls": {"caConfigMap": "ca"}, "antiAffinity": {"mode": "preferred"}},
-                       {"zones": {"enabled": True}, "podMonitor": {"enabled": True}}):
+                       {"zones": {"enabled": True}, "podMonitor": {"enabled": True}, **API}):
             done = chart.helm("lint", "--strict", chart.CHART, values=values)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
@@ -53,8 +57,30 @@ class Rendering(unittest.TestCase):
         self.assertIn({"action": "replace", "targetLabel": "job", "replacement": "ashlar"}, monitor["podMetricsEndpoints"][0]["relabelings"])
         self.assertFalse(labels.items() <= objects["Job"]["spec"]["template"]["metadata"]["labels"].items())
 
+    def test_the_api_port_exists_only_if_it_is_enabled(self):
+        for enabled in False, True:
+            objects = chart.render(api={"enabled": enabled}, networkPolicy={"enabled": True})
+            node = objects["StatefulSet"]["spec"]["template"]["spec"]["containers"][0]
+            self.assertEqual([{"name": "api", "port": 7316} in objects["Service"]["spec"]["ports"],
+                              {"name": "api", "port": 7316} in objects["ClientService"]["spec"]["ports"],
+                              {"name": "api", "containerPort": 7316} in node["ports"],
+                              {"ports": [{"port": 7316}]} in objects["NetworkPolicy"]["spec"]["ingress"],
+                              "ASHLAR_LISTEN_API" in node_environment(objects)], [enabled] * 5)
+        self.assertNotIn("NetworkPolicy", chart.render(api={"enabled": True}))
+
+    def test_the_network_policy_admits_the_nodes_and_jobs_to_all_ports_and_others_only_as_listed(self):
+        objects = chart.render(fullnameOverride="store", backup=BACKUP, **API)
+        policy, nodes = objects["NetworkPolicy"]["spec"], objects["StatefulSet"]["spec"]
+        self.assertEqual(policy["podSelector"], nodes["selector"])
+        own, *others = policy["ingress"]
+        self.assertNotIn("ports", own)
+        for pod in nodes, objects["Job"]["spec"], objects["CronJob"]["spec"]["jobTemplate"]["spec"]:
+            labels = pod["template"]["metadata"]["labels"]
+            self.assertTrue(any(peer["podSelector"]["matchLabels"].items() <= labels.items() for peer in own["from"]), labels)
+        self.assertEqual({rule["ports"][0]["port"]: rule.get("from") for rule in others}, {7311: None, 7312: None, 7315: None, 7316: WEB})
+
     def test_the_chart_can_be_an_optional_dependency(self):
-        self.assertEqual(chart.render(enabled=False, backup=BACKUP, zones={"enabled": True}, podMonitor={"enabled": True}), {})
+        self.assertEqual(chart.render(enabled=False, backup=BACKUP, zones={"enabled": True}, podMonitor={"enabled": True}, **API), {})
         with Workspace() as parent:
             shutil.copytree(chart.CHART, parent.file("charts/ashlar"))
             parent.file("Chart.yaml", yaml.safe_dump({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [
@@ -95,7 +121,7 @@ class Rendering(unittest.TestCase):
             reused = shutil.copytree(chart.CHART, workspace.file("reused"))
             shutil.copy(os.path.join(released, "values.yaml"), reused)
             for values in {}, {"backup": BACKUP, "zones": {"enabled": True}, "podMonitor": {"enabled": True}, "podSecurityContext": {"runAsUser": 5},
-                               "scaling": {"automatic": False}, "rollout": {"safeStopWaitSeconds": 7}}:
+                               "scaling": {"automatic": False}, "rollout": {"safeStopWaitSeconds": 7}, **API}:
                 self.assertEqual(chart.render(path=reused, **values), chart.render(**values))
 
     def test_changing_a_setting_restarts_the_pods_but_adding_a_replica_does_not(self):
@@ -321,6 +347,15 @@ class Pods(unittest.TestCase):
         self.assertIn("Waiting will not help", self.ok(0, *self.stop_hook))
         self.grow()
         self.assertEqual(self.ok(0, "ashlar", "get", "key"), "value")
+
+    def test_a_token_that_is_created_in_a_pod_works_on_the_api_port(self):
+        self.install(replicas=1, **API)
+        self.start()
+        token = self.ok(0, "ashlar", "token", "create", "web").strip()
+        self.ok(0, "ashlar", "put", "key", "value")
+        with inside(self.machines.network.namespaces[0]), ApiConnection(7316, self.machines.addresses[0]) as api:
+            status, entry = api.get(token, "key")
+        self.assertEqual((status, entry["value"]), (200, "value"))
 
     def test_a_pod_without_a_zone_does_not_start(self):
         self.install(zones={"enabled": True, "source": "podLabel"})

@@ -101,6 +101,20 @@ service:
   labels: {}
   annotations: {}
 
+# The HTTP API, on port 7316 of the pods and of both services. Its clients need a token from `ashlar token create`.
+api:
+  enabled: false
+
+# A NetworkPolicy that reserves the ports 7313 and 7314 for the release's own pods. Each list names who else may use a port, in the format of a
+# rule's `from`. An empty list admits everybody, even if another policy does not.
+networkPolicy:
+  enabled: false
+  clients: []
+  admin: []
+  # The port for metrics, health checks and the console.
+  http: []
+  api: []
+
 # A PodMonitor for the Prometheus Operator. Its targets have the job name `ashlar`, which the alert rules require.
 podMonitor:
   enabled: false

@@ -38,6 +38,11 @@ yes
 {{- end -}}
 {{- end -}}
 
+{{/* Expands to "yes" if the HTTP API is enabled. The values that an upgrade reuses from an earlier chart have no section `api`. */}}
+{{- define "ashlar.api" -}}
+{{- if (.Values.api | default dict).enabled }}yes{{ end -}}
+{{- end -}}
+
 {{/* Settings as environment variables. The argument is a list of a prefix and a map, which may be nested. */}}
 {{- define "ashlar.variables" -}}
 {{- $prefix := first . -}}
@@ -67,6 +72,7 @@ ASHLAR_CLUSTER_INITIAL_SIZE: {{ int .Values.replicas | quote }}
 {{- $given := include "ashlar.variables" (list "ASHLAR" .Values.settings) | fromYaml }}
 {{- $own := dict "ASHLAR_CLUSTER_NAME" .Values.clusterName }}
 {{- if include "ashlar.tls" . }}{{ $_ := set $own "ASHLAR_SECURITY_MODE" "required" }}{{ end }}
+{{- if include "ashlar.api" . }}{{ $_ := set $own "ASHLAR_LISTEN_API" "[::]:7316" }}{{ end }}
 {{- if .Values.zones.enabled }}
 {{- if $given.ASHLAR_NODE_RACK }}{{ fail "with zones.enabled, each node's rack is its zone: remove node.rack from settings" }}{{ end }}
 {{- $_ := set $own "ASHLAR_REPLICATOR_USE" "datacentre_aware" }}

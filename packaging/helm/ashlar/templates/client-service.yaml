@@ -15,4 +15,7 @@ spec:
     - {name: clients, port: 7311}
     - {name: admin, port: 7312}
     - {name: http, port: 7315}
+    {{- if include "ashlar.api" . }}
+    - {name: api, port: 7316}
+    {{- end }}
 {{- end }}

@@ -15,4 +15,7 @@ spec:
     - {name: peers, port: 7313}
     - {name: background, port: 7314}
     - {name: http, port: 7315}
+    {{- if include "ashlar.api" . }}
+    - {name: api, port: 7316}
+    {{- end }}
 {{- end }}

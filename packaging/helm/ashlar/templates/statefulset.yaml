@@ -83,6 +83,9 @@ spec:
             - {name: peers, containerPort: 7313}
             - {name: background, containerPort: 7314}
             - {name: http, containerPort: 7315}
+            {{- if include "ashlar.api" . }}
+            - {name: api, containerPort: 7316}
+            {{- end }}
           # A node that has left the cluster would still pass the readiness probe, so this probe holds its pod back. See scripts/start.sh.
           startupProbe:
             exec: {command: [sh, -c, 'test -e "$SCRATCH/admitted"']}
