@@ -87,6 +87,7 @@ class Setup(unittest.TestCase):
 
     def test_setting_up_a_new_machine_forms_a_ring_and_a_second_run_changes_nothing(self):
         box = Box(self.workspace, "box", storage_engine__lsm__block_cache_bytes="96 MiB")
+        box.configure(listen__api=box.host + ":9316")
         self.assertEqual(len(box.setup("--nodes", "3", "--dry-run")["nodes"]), 3)
         self.assertEqual(box.files(), {})
         told = box.setup("--nodes", "3")
@@ -95,6 +96,7 @@ class Setup(unittest.TestCase):
                           ("box-n2", box.host + ":9321", str(box.folder / "data/node-2"), "new"),
                           ("box-n3", box.host + ":9331", str(box.folder / "data/node-3"), "new")])
         self.assertEqual([box.setting(number, "storage_engine.lsm.block_cache_bytes") for number in (0, 1, 3)], ["96 MiB", "32 MiB", "32 MiB"])
+        self.assertEqual(box.setting(3, "listen.api"), box.host + ":9336")
         self.assertEqual(box.machine("status")[0], 1)
         daemons = box.start(3, 2, 1)
         wait_until("a ring of three", lambda: box.members() == [("box", "box"), ("box-n2", "box"), ("box-n3", "box")])

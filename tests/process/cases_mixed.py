@@ -13,6 +13,7 @@ import unittest
 from cases_crdt import increment
 from cases_feed import caught_up, fill
 from cases_tls_nodes import keys
+from cases_tokens import id_of, status_with
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
 from harness import BUILD, PATIENCE_S, READY, ROOT, Cli, Workspace, command_of, daemon_of, plugin_directory, wait_until
@@ -118,6 +119,46 @@ class Serving(Mixed):
     def test_two_data_centres_with_an_old_and_a_new_node_each_serve_requests(self):
         self.serves(self.cluster(OLD, NEW, NEW, OLD, dcs=2, replicator__use="datacentre_aware"),
                     RequestOptions(consistency=Consistency(level=constants.LEVEL_EACH_QUORUM)))
+
+
+class BearerTokens(Mixed):
+    """The old release must be one before 0.15.0, which does not know bearer tokens."""
+
+    def switch(self, cluster, build):
+        """Starts the stopped third node with this build, and with the HTTP API if the build has one."""
+        daemon = cluster.daemons[2]
+        daemon.run_by(build)
+        daemon.start(**({"ASHLAR_LISTEN_API": "127.0.0.1:0"} if build == NEW else {}))
+        cluster.wait_settled()
+
+    def ok(self, cli, *words):
+        done = cli(*words)
+        self.assertEqual(done.returncode, 0, (words, done.stderr))
+        return done.stdout.decode()
+
+    def test_the_first_token_waits_for_all_nodes_and_revoking_the_last_one_allows_a_downgrade(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        cli, third = Cli(cluster.daemons[0]), cluster.daemons[2]
+        for daemon, reason in (cluster.daemons[0], "requires version 0.15.0 or later.*n3"), (third, "tokens require version 0.15.0 or later"):
+            refused = Cli(daemon)("token", "create", "shop")
+            self.assertEqual((refused.returncode, refused.stdout), (1, b""))
+            self.assertRegex(refused.stderr.decode(), reason)
+
+        self.assertEqual(cluster.terminate(2), 0)
+        self.switch(cluster, NEW)
+        token = self.ok(cli, "token", "create", "shop").strip()
+        self.ok(Cli(third, build=OLD), "rights", "--apply", cluster.workspace.file("acl.json", self.ok(cli, "acl", "--json")))
+        self.assertEqual(status_with(token, third), 200)
+
+        self.assertEqual(cluster.terminate(2), 0)
+        third.run_by(OLD)
+        self.assertIn("0.15.0", third.refuses()[1])
+        self.switch(cluster, NEW)
+        self.ok(Cli(third), "token", "revoke", id_of(token))
+        self.assertEqual(cluster.terminate(2), 0)
+        self.switch(cluster, OLD)
+        self.ok(Cli(third, build=OLD), "put", "key", "value", "--level", "all")
+        self.assertEqual(self.ok(cli, "get", "key", "--level", "all"), "value")
 
 
 class ClientTokens(Mixed):

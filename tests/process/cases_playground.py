@@ -87,6 +87,22 @@ class Playground(unittest.TestCase):
             self.assertFalse(os.path.exists(folder))
             self.assertTrue(all(gone(process) for process in processes), processes)
 
+    def test_the_curl_command_works_after_a_restart_and_a_revoked_token_is_replaced(self):
+        for options in [], ["--secure"]:
+            kept, tokens = self.workspace.file("kept here%d" % len(options)), []
+            for start in range(3):
+                with Playing(self.workspace, "--nodes", "1", "--keep", kept, *options) as playing:
+                    curl = next(line for line in playing.process.stdout if line.startswith("  curl "))
+                    script = ". '%s/env' && " % kept
+                    done = shell(script + "ashlar put cup tea%d && %s" % (start, curl))
+                    self.assertEqual(json.loads(done.stdout)["value"], "tea%d" % start, done.stderr)
+                    self.assertEqual([os.stat(kept + name).st_mode & 0o077 for name in ("/env", "/token")], [0, 0])
+                    tokens.append(shell(script + "echo $ASHLAR_TOKEN").stdout)
+                    if start == 1:
+                        self.assertEqual(shell(script + "echo $ASHLAR_TOKEN | ashlar token revoke -").returncode, 0)
+                    self.assertEqual(playing.end()[::2], (0, ""))
+            self.assertEqual([token == tokens[0] for token in tokens], [True, True, False])
+
     def test_with_keys_only_who_has_a_certificate_gets_in(self):
         with Playing(self.workspace, "--nodes", "2", "--secure", "--json") as playing:
             env = playing.document()["directory"] + "/env"

@@ -32,6 +32,23 @@ TEST(PlaygroundArguments, DefaultsAreThreeNodesInOneDataCentre) {
     EXPECT_TRUE(out.addresses.empty());
 }
 
+TEST(PlaygroundLayout, ApiPortsAvoidThoseOfStoppedNodesAndAreKeptUnlessTheApiIsOff) {
+    Playground wanted;
+    ASSERT_FALSE(finish_playground(typed(2, 1), wanted));
+    play::Layout layout = laid(wanted);
+    std::uint16_t port = 20'000;
+    const auto next_port = [&port] { return port++; };
+    play::assign_api_ports(layout, wanted, next_port);
+    EXPECT_EQ(layout.nodes[0].api.text(), "127.0.0.1:20010");
+    play::Layout kept = *play::parse_layout(play::json_layout(layout));
+    play::assign_api_ports(kept, wanted, next_port);
+    EXPECT_TRUE(kept == layout);
+
+    wanted.settings = {{"listen.api", ""}};
+    play::assign_api_ports(kept, wanted, next_port);
+    EXPECT_TRUE(kept == laid(wanted));
+}
+
 TEST(PlaygroundFiles, AConfigurationThatSomebodyHasChangedIsPutAside) {
     const TestFolder folder;
     Playground wanted;
