@@ -94,7 +94,9 @@ std::string config_of(const Layout& layout, const NodePlace& node,
                       const std::vector<std::pair<std::string, std::string>>& settings) {
     json::object tree;
     if (layout.datacentres > 1) set(tree, "replicator.use", "datacentre_aware");
-    for (const auto& [name, value] : settings) set(tree, name, value);
+    // An empty listen.api is the default. It is left out because releases before 0.15.0 reject the setting.
+    for (const auto& [name, value] : settings)
+        if (name != "listen.api" || !value.empty()) set(tree, name, value);
     set(tree, "cluster.name", layout.cluster);
     set(tree, "node.name", node.name);
     set(tree, "node.data_directory", node.directory + "/data");

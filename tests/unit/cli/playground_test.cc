@@ -47,6 +47,7 @@ TEST(PlaygroundLayout, ApiPortsAvoidThoseOfStoppedNodesAndAreKeptUnlessTheApiIsO
     wanted.settings = {{"listen.api", ""}};
     play::assign_api_ports(kept, wanted, next_port);
     EXPECT_TRUE(kept == laid(wanted));
+    EXPECT_EQ(play::config_of(kept, kept.nodes[0], wanted.settings), play::config_of(kept, kept.nodes[0], {}));
 }
 
 TEST(PlaygroundFiles, AConfigurationThatSomebodyHasChangedIsPutAside) {
