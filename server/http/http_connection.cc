@@ -10,6 +10,10 @@ namespace ashlar::server {
 
 using host::CloseReason;
 
+/// Responses up to this size are sent together at the end of the turn, so that a client with many connections, such as
+/// a proxy, is woken up once instead of for each response.
+constexpr std::size_t batched_response_bytes = 16 * 1024;
+
 HttpConnection::HttpConnection(HttpServer& server, boost::asio::ip::tcp::socket socket,
                                const boost::asio::ip::address& from)
     : server_(server),
@@ -82,9 +86,8 @@ void HttpConnection::socket_ready(std::uint32_t events) {
     advance();
 }
 
-/// Takes one step, which reads the socket at most once and starts at most one request, so that no client can occupy the
-/// event loop.
 void HttpConnection::advance() {
+    if (closed_) return;
     if (const std::size_t unsent = stream_.unsent_bytes(); unsent != 0) {
         if (!stream_.flush()) return close(CloseReason::error);
         if (stage_ == Stage::reply && stream_.unsent_bytes() < unsent) continue_response();
@@ -103,7 +106,7 @@ void HttpConnection::advance_later() {
     is_posted_ = true;
     server_.streams().reactor.post([self = shared_from_this()] {
         self->is_posted_ = false;
-        if (!self->closed_) self->advance();
+        self->advance();
     });
 }
 
@@ -115,7 +118,9 @@ void HttpConnection::respond(const HttpResponse& response, bool keeps_open) {
     parser_.reset();
     keeps_open_ = keeps_open;
     enter(Stage::reply);
-    if (!stream_.write(std::move(text))) return close(CloseReason::error);
+    if (!stream_.queue(std::move(text))) return close(CloseReason::error);
+    if (stream_.queued_bytes() <= batched_response_bytes) return server_.advance_at_turn_end(shared_from_this());
+    if (!stream_.flush()) return close(CloseReason::error);
     continue_response();
     advance_later();
 }

@@ -27,6 +27,9 @@ public:
     HttpConnection(HttpServer& server, boost::asio::ip::tcp::socket socket, const boost::asio::ip::address& from);
 
     void start();
+    /// Takes one step, which reads the socket at most once and starts at most one request, so that no client can occupy
+    /// the event loop.
+    void advance();
     /// Whether no request or response is in progress.
     bool is_idle() const { return stage_ == Stage::idle || stage_ == Stage::ending; }
     /// When the connection became idle, if it is.
@@ -52,7 +55,6 @@ private:
     void find_protocol();
     void open_stream(std::unique_ptr<host::TlsSession> session);
     void socket_ready(std::uint32_t events) override;
-    void advance();
     void advance_later();
     void log_warning(View what);
 

@@ -139,7 +139,7 @@ bool HttpConnection::admit_request() {
     const auto& request = parser_->get();
     if (!in_.empty() || request.version() < 11 || !boost::beast::iequals(request[http::field::expect], "100-continue"))
         return true;
-    if (!stream_.write("HTTP/1.1 100 Continue\r\n\r\n")) close(host::CloseReason::error);
+    if (!stream_.queue("HTTP/1.1 100 Continue\r\n\r\n") || !stream_.flush()) close(host::CloseReason::error);
     return !closed_;
 }
 

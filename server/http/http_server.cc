@@ -41,6 +41,7 @@ HttpServer::HttpServer(host::Reactor& reactor, Meter& meter, Pages pages, HttpLi
       retry_(reactor) {
     for (std::size_t i = 0; i < closed_.size(); ++i)
         closed_[i] = &host::PortCounters(meter, name_).closed(host::close_reason_names[i]);
+    reactor_.at_turn_end([this] { end_turn(); });
 }
 
 HttpServer::~HttpServer() {
@@ -207,6 +208,19 @@ void HttpServer::closed(HttpConnection& connection, host::CloseReason why) {
     if (const auto known = per_address_.find(connection.address()); --known->second == 0) per_address_.erase(known);
     (connection.is_idle() ? idle_ : busy_).erase(connection.position);
     open_.set(static_cast<std::int64_t>(connection_count()));
+}
+
+void HttpServer::advance_at_turn_end(std::shared_ptr<HttpConnection> connection) {
+    due_at_turn_end_.push_back(std::move(connection));
+    // The node may answer at the end of a turn, after end_turn() has run.
+    reactor_.run_again();
+}
+
+void HttpServer::end_turn() {
+    if (due_at_turn_end_.empty()) return;
+    // A connection whose response has been sent meanwhile must not start a request, because the node's turn has ended.
+    for (const auto& connection : std::exchange(due_at_turn_end_, {}))
+        if (connection->stream().unsent_bytes() != 0) connection->advance();
 }
 
 void HttpServer::tick() {

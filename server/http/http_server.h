@@ -74,8 +74,8 @@ public:
     using Site = std::function<bool(const HttpRequest&, const Answer&)>;
     using Connections = std::list<std::shared_ptr<HttpConnection>>;
 
-    /// The references must outlive the server. If `security` is null, only plaintext connections are served. `name`
-    /// identifies the port in metrics and messages.
+    /// The references must outlive the server, and the reactor must not run after the server is destroyed. If
+    /// `security` is null, only plaintext connections are served. `name` identifies the port in metrics and messages.
     HttpServer(host::Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits = {},
                host::PortSecurity* security = nullptr, std::string name = "http");
     ~HttpServer();
@@ -121,6 +121,7 @@ public:
     /// budget is too small for that. A body that does not fit is not charged.
     bool charge_body(std::size_t& charged, std::size_t bytes);
     bool charge_response(std::size_t& charged, std::size_t bytes);
+    void advance_at_turn_end(std::shared_ptr<HttpConnection> connection);
     /// Moves a connection to the end of the list for its new stage.
     void relist(HttpConnection& connection, bool was_idle);
     void closed(HttpConnection& connection, host::CloseReason why);
@@ -132,6 +133,7 @@ private:
     bool has_room_for(const boost::asio::ip::address& from);
     bool make_room(const boost::asio::ip::address* from);
     void tick();
+    void end_turn();
     std::size_t connection_count() const { return idle_.size() + busy_.size(); }
     std::vector<std::shared_ptr<HttpConnection>> all_connections() const;
 
@@ -156,6 +158,7 @@ private:
     Instant waiting_since_;
     Connections idle_;  ///< In the order in which they became idle.
     Connections busy_;
+    std::vector<std::shared_ptr<HttpConnection>> due_at_turn_end_;
     std::map<boost::asio::ip::address, std::size_t> per_address_;
     std::size_t charged_ = 0;  ///< This server's part of the buffer budget.
     std::int64_t date_second_ = -1;

@@ -53,13 +53,13 @@ bool HttpStream::discard_input() {
     return receive(ignored);
 }
 
-bool HttpStream::write(Bytes text) {
-    if (tls_) return tls_->write(text, out_) && flush();
+bool HttpStream::queue(Bytes text) {
+    if (tls_) return tls_->write(text, out_);
     if (out_.empty())
         out_ = std::move(text);
     else
         out_ += text;
-    return flush();
+    return true;
 }
 
 bool HttpStream::flush() {

@@ -44,8 +44,9 @@ public:
     /// Like read(), but drops the bytes.
     bool discard_input();
 
-    /// Queues `text` and sends as much as the socket accepts. Both return false if the connection has failed.
-    bool write(Bytes text);
+    /// Queues `text` for flush(). Returns false if the connection has failed.
+    bool queue(Bytes text);
+    /// Sends as much as the socket accepts. Returns false if the connection has failed.
     bool flush();
     std::size_t unsent_bytes() const { return out_.size() - sent_; }
     /// The memory that the queued output occupies.
