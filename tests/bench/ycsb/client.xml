@@ -3,8 +3,8 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>ashlar.bench</groupId>
-  <artifactId>client</artifactId>
-  <version>0</version>
+  <artifactId>ashlar-bench-client</artifactId>
+  <version>0.15.0</version>
   <packaging>pom</packaging>
   <dependencies>
     <dependency>
