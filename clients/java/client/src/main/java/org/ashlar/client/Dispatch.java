@@ -142,6 +142,9 @@ final class Dispatch {
             WireReader.Reply<Response> reply = connection.exchange(until, in -> Response.read(request.method, in));
             node.health.recordResponse();
             response = reply.result();
+            if (response != null) {
+                response.apiVersion = connection.hello.apiVersion();
+            }
             if (response != null && client.ringFetcher.isNeeded(response.epoch)) {
                 client.ringFetcher.fetch(deadline, connection, response.epoch);
             }

@@ -186,10 +186,13 @@ final class RawTable {
         return response.flag ? new Written(response, expiry) : null;
     }
 
-    boolean remove(Deadline deadline, byte[] key) {
+    /** The context of a key that seems to be missing still covers the versions that the node considers expired. */
+    boolean remove(Deadline deadline, byte[] key, boolean skipsMissing) {
         Response read = readBeforeWrite(deadline, key);
         if (read != null) {
-            return !read.versions.isEmpty() && removeVersions(deadline, key, read.context);
+            boolean exists = !read.versions.isEmpty();
+            boolean isNeeded = exists || !skipsMissing && read.context.length > 0;
+            return isNeeded && removeVersions(deadline, key, read.context) && exists;
         }
         Request request = request(Method.REMOVE, key);
         request.overwrites = true;

@@ -53,7 +53,7 @@ final class Removal {
         }
         try {
             Deadline deadline = operation.newDeadline();
-            boolean existed = read == null ? table.remove(deadline, item.key)
+            boolean existed = read == null ? table.remove(deadline, item.key, true)
                     : !read.versions.isEmpty() && table.removeVersions(deadline, item.key, read.context);
             if (existed) {
                 removed.incrementAndGet();

@@ -30,6 +30,7 @@ final class Response {
     boolean flag; // "stored" for put_if and settle, and "found" for remove
     boolean isLastWriteWins;
     boolean isSerial;
+    int apiVersion; // that of the node that has responded
     long writtenMicros; // the time of a put_if in a serial table
     int outcome; // the outcome of an increment
     Long sum; // the new value of a CRDT counter or an increment, if the node reports it

@@ -57,20 +57,22 @@ public final class Table<T> {
         return new Table<>(raw, Deadline.checkedTimeout(timeout), decoder);
     }
 
-    /** Returns whether this is a serial (linearizable) table. This makes one read, unless the store already knows the table. */
+    /** Returns whether this was a serial (linearizable) table at the store's latest read of it. If there was none, this makes one. */
     public boolean isSerial() {
-        return call("isSerial", operation -> {
-            raw.learnKind(operation.newDeadline(), new byte[] {'?'});
-            return raw.isSerial();
-        });
+        learnKind("isSerial");
+        return raw.isSerial();
     }
 
-    /** Returns whether this table has the resolver {@code last_write_wins}. This makes one read, unless the store already knows the table. */
+    /** Returns whether this table has the resolver {@code last_write_wins}, in the same way as {@link #isSerial}. */
     public boolean isLastWriteWins() {
-        return call("isLastWriteWins", operation -> {
-            raw.learnKind(operation.newDeadline(), new byte[] {'?'});
-            return raw.client.tables.isLastWriteWins(raw.name);
-        });
+        learnKind("isLastWriteWins");
+        return raw.client.tables.isLastWriteWins(raw.name);
+    }
+
+    private void learnKind(String callName) {
+        if (!raw.client.tables.hasBeenRead(raw.name)) {
+            call(callName, operation -> raw.readContext(operation.newDeadline(), new byte[] {'?'}));
+        }
     }
 
     /**
@@ -205,9 +207,12 @@ public final class Table<T> {
                 operation -> written(key, value, raw.create(operation.newDeadline(), Keys.toBytes(key), decoder.encode(value), expiry)));
     }
 
-    /** Removes the key's current value, and returns whether there was one. */
+    /**
+     * Removes the key's current value, and returns whether there was one. The remove is sent even if the key seems to be missing, because
+     * a node whose clock is fast reports a live value as expired.
+     */
     public boolean remove(String key) {
-        return call("remove", operation -> raw.remove(operation.newDeadline(), Keys.toBytes(key)));
+        return call("remove", operation -> raw.remove(operation.newDeadline(), Keys.toBytes(key), false));
     }
 
     /**
@@ -273,7 +278,7 @@ public final class Table<T> {
         });
     }
 
-    /** Removes any number of keys, not atomically, and returns how many had a value. */
+    /** Removes any number of keys, not atomically, and returns how many had a value. It skips the keys that seem to be missing. */
     public long removeMany(Collection<String> keys) {
         return call("removeMany", operation -> new Removal(raw, operation).removeKeys(keys));
     }

@@ -9,6 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 final class TableKinds {
     /** How long writes skip the read of the causal context after that read was denied. */
     private static final long UNREADABLE_TIME = 60 * Time.SECOND;
+    /** The first API version in which a read reveals a last_write_wins table. */
+    private static final int REPORTS_LAST_WRITE_WINS_SINCE = 6;
 
     private final Map<String, Boolean> lastWriteWins = new ConcurrentHashMap<>(); // It has each table that has been read.
     private final Set<String> serial = ConcurrentHashMap.newKeySet();
@@ -37,7 +39,8 @@ final class TableKinds {
             }
         }
         Boolean known = lastWriteWins.get(table);
-        if (known == null || read.isLastWriteWins && !known) { // It stays true, because nodes of older releases do not report it.
+        boolean isReported = read.isLastWriteWins || read.apiVersion >= REPORTS_LAST_WRITE_WINS_SINCE;
+        if (known == null || isReported && known != read.isLastWriteWins) { // The table may have been dropped and created again.
             lastWriteWins.put(table, read.isLastWriteWins);
         }
     }
