@@ -30,6 +30,21 @@ MAX_REQUESTS = 2000  # for each thread of a load
 COOKIE = {"name=SHOP": "SHOP=", "secure=true": "; Secure", "same-site=strict": "; SameSite=Strict", "max-age=1h": "; Max-Age=3600",
           "domain=shop.example.com": "; Domain=shop.example.com", "path=/cart": "; Path=/cart", "partitioned=true": "; Partitioned",
           "http-only=true": "; HttpOnly"}
+# This library adds the size of the file CLOCK_FILE in hours, minus two, to the wall clock. A test can thus set it with one system call.
+SHIFTED_CLOCK = """
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+int clock_gettime(clockid_t clock, struct timespec* now) {
+    struct stat file;
+    int result = syscall(SYS_clock_gettime, clock, now);
+    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE) && stat(getenv("CLOCK_FILE"), &file) == 0)
+        now->tv_sec += (file.st_size - 2) * 3600;
+    return result;
+}
+"""
 
 
 def built(build, boot):
@@ -185,6 +200,27 @@ class Boot4Example(ExampleRules, unittest.TestCase):
         self.assertEqual([pair for pair in itertools.pairwise(runs) if pair[1][0] < pair[0][1]], [])
 
 
+class PartialOutage(unittest.TestCase):
+    long = True
+
+    def test_an_application_starts_while_two_of_four_nodes_are_down_and_reports_the_unavailable_keys(self):
+        jar = built(spring_build.example_jar, BOOT_4)
+        with Workspace() as workspace:
+            cluster = Cluster(workspace, 4, **QUICK).start()
+            create_tables(cluster.daemons[0], EXAMPLE_TABLES)
+            for table in EXAMPLE_TABLES:
+                cluster.wait_table(table)
+            cluster.kill(0)
+            cluster.kill(1)
+            shop = Shop(workspace, jar, cluster.daemons[2].endpoint, "management.endpoint.health.show-details=always", timeout="2s").wait_ready()
+
+            def shows_the_outage():
+                health = json.loads(Visitor().request(shop, "/actuator/health")[1])["components"]["ashlar"]
+                return health["status"] == "UP" and "sessionTableUnavailable" in health["details"]
+
+            wait_until("the status UP with unavailable keys", shows_the_outage)
+
+
 class StarterRules:
     """The cases that use the classes in tests/spring. All JUnit tests run in one JVM, and each has a case here that reports its result."""
 
@@ -197,7 +233,16 @@ class StarterRules:
         cls.addClassCleanup(cls.workspace.close)
         cls.node = cls.workspace.daemon().start()
         create_tables(cls.node, {**EXAMPLE_TABLES, "cache": ["--ttl", "24h"], "session-index": ["--group-by", "/"],
-                                 "latest": ["--resolver", "last_write_wins"]})
+                                 "latest": ["--resolver", "last_write_wins"], "crdt": ["--resolver", "crdt"]})
+
+    @classmethod
+    def start_node_with_shifted_clock(cls):
+        library = cls.workspace.file("clock.so")
+        subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-o", library, "-"], input=SHIFTED_CLOCK, text=True, check=True)
+        node = cls.workspace.daemon("shifted")
+        node.environment.update(LD_PRELOAD=library, CLOCK_FILE=cls.workspace.file("clock"), ASAN_OPTIONS="quarantine_size_mb=16:verify_asan_link_order=0")
+        create_tables(node.start(), {"sessions": [], "session-index": [], "cache": []})
+        return node
 
     @classmethod
     def run_java(cls, class_path, *arguments):
@@ -213,9 +258,11 @@ class StarterRules:
             subprocess.run([ASHLAR, "cert", *words], cwd=workspace.path, env=clean_environment(), capture_output=True, check=True)
         secure = workspace.daemon("secure", security__mode="required", security__bundle=workspace.file("ashlar-keys/node-secure.pem"),
                                   limits__handshake_timeout="1m").start()
+        properties = {"node": cls.node.endpoint, "admin": cls.node.admin_endpoint, "cli": ASHLAR, "tls.node": secure.endpoint,
+                      "tls.directory": workspace.file("ashlar-keys/client-web"), "shifted.node": cls.start_node_with_shifted_clock().endpoint,
+                      "clock.file": workspace.file("clock")}
         try:
-            output = cls.run_java(cls.class_path, "-Dtest.node=" + cls.node.endpoint, "-Dtest.tls.node=" + secure.endpoint,
-                                  "-Dtest.tls.directory=" + workspace.file("ashlar-keys/client-web"), "org.junit.platform.console.ConsoleLauncher",
+            output = cls.run_java(cls.class_path, *("-Dtest.%s=%s" % one for one in properties.items()), "org.junit.platform.console.ConsoleLauncher",
                                   "execute", "--scan-class-path", cls.class_path[0], "--details", "none", "--reports-dir", os.path.dirname(report)).stdout
         except subprocess.TimeoutExpired as timeout:
             return "JUnit did not finish: %r" % timeout.stdout, {}

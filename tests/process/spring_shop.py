@@ -20,11 +20,11 @@ class Shop:
 
     numbers = itertools.count(1)
 
-    def __init__(self, workspace, jar, nodes, *properties):
+    def __init__(self, workspace, jar, nodes, *properties, timeout="60s"):
         self.name = "shop%d" % next(Shop.numbers)
         self.log_file = workspace.file(self.name + ".log")
         self.port = None
-        settings = ["server.port=0", "ashlar.nodes=" + nodes, "ashlar.timeout=60s", "spring.security.user.password=" + PASSWORD,
+        settings = ["server.port=0", "ashlar.nodes=" + nodes, "ashlar.timeout=" + timeout, "spring.security.user.password=" + PASSWORD,
                     "shop.report.interval=100ms", "server.tomcat.basedir=" + workspace.file(self.name), *properties]
         with open(self.log_file, "wb") as log:
             self.process = subprocess.Popen([*JAVA, "-Djava.io.tmpdir=" + workspace.path, "-jar", jar, *("--" + one for one in settings)],

@@ -1,12 +1,14 @@
 package org.ashlar.spring;
 
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.ashlar.client.OutcomeUnknownException;
 import org.ashlar.client.Table;
 import org.ashlar.client.UnavailableException;
@@ -17,12 +19,17 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
     /** A load in progress. Its thread is null if it is asynchronous. */
     private record Load(CompletableFuture<Object> result, Thread thread) {}
 
+    /** The result of a load whose thread was interrupted. That concerns only its own caller, so those who wait load again. */
+    private static final Object ABANDONED = new Object();
+    private static final int MAX_CAUSES = 32;
+
     private final String name;
     private final CacheTable table;
     private final Executor executor;
     // A put or an eviction removes the key's load from this map. Its result may be out of date, so it is then neither shared nor stored.
     private final Map<String, Load> loads = new ConcurrentHashMap<>();
     private final RepeatedWarning notStored;
+    private final RepeatedWarning notRemoved;
 
     AshlarCache(String name, CacheTable table, Executor executor) {
         super(true);
@@ -30,6 +37,7 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
         this.table = table;
         this.executor = executor;
         notStored = new RepeatedWarning("A loaded value was not stored in the cache " + name);
+        notRemoved = new RepeatedWarning("A value that was evicted during its load may remain in the cache " + name);
     }
 
     @Override
@@ -56,9 +64,12 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
             return valueOf(cached);
         }
         Load own = new Load(new CompletableFuture<>(), Thread.currentThread());
-        Load other = loads.putIfAbsent(text, own);
-        if (other != null && other.thread() != own.thread()) { // A loader that asks for its own key must not wait for itself.
-            return valueOf(await(other, key, loader));
+        // A loader that asks for its own key must not wait for itself.
+        for (Load other; (other = loads.putIfAbsent(text, own)) != null && other.thread() != own.thread();) {
+            Object result = await(other, key, loader);
+            if (result != ABANDONED) {
+                return valueOf(result);
+            }
         }
         try {
             cached = table.get(text); // Another load may have finished since the first read.
@@ -66,7 +77,12 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
             own.result().complete(value);
             return valueOf(value);
         } catch (RuntimeException | Error e) {
-            own.result().completeExceptionally(e);
+            loads.remove(text, own);
+            if (isCausedByInterrupt(e)) {
+                own.result().complete(ABANDONED);
+            } else {
+                own.result().completeExceptionally(e);
+            }
             throw e;
         } finally {
             loads.remove(text, own);
@@ -77,8 +93,17 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
         try {
             return loader.call();
         } catch (Exception e) {
+            if (e instanceof InterruptedException) {
+                Thread.currentThread().interrupt();
+            }
             throw new ValueRetrievalException(key, loader, e);
         }
+    }
+
+    /** A loader may have wrapped the exception without setting the interrupt flag again. */
+    private static boolean isCausedByInterrupt(Throwable failure) {
+        return Thread.currentThread().isInterrupted() || Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES)
+                .anyMatch(InterruptedException.class::isInstance);
     }
 
     private static Object await(Load load, Object key, Callable<?> loader) {
@@ -94,14 +119,31 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
 
     /** An outage does not fail the call, because the value has been computed and no older one is cached. */
     private Object storeLoaded(String text, Load load, Object value) {
+        if (loads.get(text) != load) {
+            return value;
+        }
         try {
-            if (loads.get(text) == load) {
-                table.put(text, value);
-            }
+            table.put(text, value);
         } catch (UnavailableException | OutcomeUnknownException e) {
             notStored.log(e);
         }
+        if (loads.get(text) != load) { // An eviction during the put may have come too early to remove the value.
+            removeOutdated(text);
+        }
         return value;
+    }
+
+    private void removeOutdated(String text) {
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            table.remove(text);
+        } catch (UnavailableException | OutcomeUnknownException e) {
+            notRemoved.log(e);
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 
     /** Returns a future for a {@link ValueWrapper}, which completes with null on a miss. */
@@ -126,7 +168,7 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
         Load own = new Load(new CompletableFuture<>(), null);
         Load other = loads.putIfAbsent(text, own);
         if (other != null) {
-            return other.result();
+            return other.result().thenCompose(result -> result == ABANDONED ? loadAsync(text, loader) : other.result());
         }
         // Starting from a completed future turns every exception, even that of a closed executor, into a result for those who wait.
         CompletableFuture.completedFuture(text).thenCompose(this::getAsync)
@@ -148,7 +190,7 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
         return (T) fromStoreValue(stored);
     }
 
-    /** Stores a value. If it is too large for the nodes, this logs a warning and evicts the previous value. */
+    /** Stores a value. If it is too large for the nodes, this only logs a warning. Such a value, or an unserializable one, evicts the old one. */
     @Override
     public void put(Object key, Object value) {
         String text = CacheKeys.toText(key);

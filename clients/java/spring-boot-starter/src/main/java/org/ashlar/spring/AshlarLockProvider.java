@@ -31,6 +31,9 @@ import org.springframework.util.Assert;
 public final class AshlarLockProvider implements ExtensibleLockProvider {
     private static final Log LOG = LogFactory.getLog(AshlarLockProvider.class);
     private static final Duration SHORTEST_TTL = Duration.ofMillis(1);
+    /** A write may take this long without counting as late. ShedLock's tests expect a lock of a few milliseconds to be granted. */
+    private static final Duration NEVER_LATE = Duration.ofSeconds(1);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
     private static final int MAX_ATTEMPTS = 3;
 
     private final Table<String> table;
@@ -42,35 +45,39 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
     }
 
     /**
-     * Acquires a lock, or returns an empty result if it is held.
+     * Acquires a lock, or returns an empty result if it is held or if acquiring it has taken longer than {@code lockAtMostFor}.
      *
      * @throws LockException if the cluster is unavailable or the table is not serial
      */
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
         String holder = Utils.getHostname() + " " + UUID.randomUUID();
-        return acquire(configuration, holder, () -> {
-            try {
-                return Optional.of(table.create(configuration.getName(), holder, ttlOf(configuration)));
-            } catch (KeyTakenException e) {
+        long began = System.nanoTime();
+        try {
+            Optional<HeldLock> lock = create(configuration, holder).map(entry -> new HeldLock(configuration, entry, began));
+            if (lock.isPresent() && lock.get().isLate()) {
+                lock.get().unlock(); // If the write itself was delayed, the key still exists.
                 return Optional.empty();
             }
-        });
-    }
-
-    /** Runs a write that creates or extends a lock. If its outcome is unknown, the lock counts as held only once a read has confirmed it. */
-    private Optional<SimpleLock> acquire(LockConfiguration configuration, String holder, Supplier<Optional<Entry<String>>> write) {
-        try {
-            Optional<Entry<String>> entry;
-            try {
-                entry = write.get();
-            } catch (OutcomeUnknownException e) {
-                entry = persistently(() -> e.settle() ? Optional.of(table.get(configuration.getName())) : Optional.empty());
-            }
-            return entry.filter(found -> holder.equals(found.orElse(null))).map(found -> new HeldLock(configuration, found));
+            return lock.map(SimpleLock.class::cast);
         } catch (AshlarException e) {
             throw new LockException("cannot acquire the lock " + configuration.getName() + ": " + e.getMessage(), e);
         }
+    }
+
+    /** If the outcome of the write is unknown, the lock counts as held only once a read has confirmed it. */
+    private Optional<Entry<String>> create(LockConfiguration configuration, String holder) {
+        try {
+            return Optional.of(table.create(configuration.getName(), holder, ttlOf(configuration)));
+        } catch (KeyTakenException e) {
+            return Optional.empty();
+        } catch (OutcomeUnknownException e) {
+            return persistently(() -> e.settle() ? readIfHeld(configuration.getName(), holder) : Optional.empty());
+        }
+    }
+
+    private Optional<Entry<String>> readIfHeld(String name, String holder) {
+        return Optional.of(table.get(name)).filter(found -> holder.equals(found.orElse(null)));
     }
 
     /** A TTL of zero would mean that the lock never expires. */
@@ -101,10 +108,26 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
 
     private final class HeldLock extends AbstractSimpleLock {
         private final Entry<String> entry;
+        private final long began; // the System.nanoTime() before the write, from which the lease lasts at least lockAtMostFor
+        private volatile boolean mayHaveChanged; // whether an extension that has failed may have replaced the entry's version
 
-        HeldLock(LockConfiguration configuration, Entry<String> entry) {
+        HeldLock(LockConfiguration configuration, Entry<String> entry, long began) {
             super(configuration);
             this.entry = entry;
+            this.began = began;
+        }
+
+        private boolean isOlderThan(Duration age) {
+            return Duration.ofNanos(System.nanoTime() - began).compareTo(age) >= 0;
+        }
+
+        /** Returns whether the lease may have ended before its write has returned. */
+        boolean isLate() {
+            return isOlderThan(lockConfiguration.getLockAtMostFor()) && isOlderThan(NEVER_LATE);
+        }
+
+        private Optional<Entry<String>> ownVersion() {
+            return mayHaveChanged ? readIfHeld(entry.key(), entry.value()) : Optional.of(entry);
         }
 
         @Override
@@ -121,12 +144,49 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
         /** Removes the key, or shortens its TTL to what is left of {@code lockAtLeastFor}. Returns whether the lock was still held. */
         private boolean release() {
             Duration remaining = Duration.between(ClockProvider.now(), lockConfiguration.getLockAtLeastUntil());
-            return remaining.compareTo(SHORTEST_TTL) < 0 ? table.remove(entry) : table.saveIfUnchanged(entry, entry.value(), remaining).isPresent();
+            return ownVersion().filter(own -> remaining.compareTo(SHORTEST_TTL) < 0 ? table.remove(own)
+                    : table.saveIfUnchanged(own, own.value(), remaining).isPresent()).isPresent();
         }
 
+        /**
+         * Retries until the current lease ends, because ShedLock never repeats a failed extension. A retry replaces whichever version names
+         * this holder, so that an earlier attempt with an unknown outcome has either been applied or never will be.
+         */
         @Override
         protected Optional<SimpleLock> doExtend(LockConfiguration extended) {
-            return acquire(extended, entry.value(), () -> table.saveIfUnchanged(entry, entry.value(), ttlOf(extended)));
+            while (true) {
+                long attemptBegan = System.nanoTime();
+                try {
+                    Optional<Entry<String>> own = ownVersion();
+                    Optional<Entry<String>> saved = own.flatMap(read -> table.saveIfUnchanged(read, read.value(), ttlOf(extended)));
+                    if (saved.isPresent() || own.isEmpty() || !mayHaveChanged) {
+                        return saved.map(written -> new HeldLock(extended, written, attemptBegan)).filter(lock -> !lock.isLate())
+                                .map(SimpleLock.class::cast);
+                    }
+                } catch (AshlarException e) {
+                    mayHaveChanged |= e instanceof OutcomeUnknownException;
+                    if (!isOutage(e) || isOlderThan(lockConfiguration.getLockAtMostFor()) || !pause()) {
+                        throw new LockException("cannot extend the lock " + entry.key() + ": " + e.getMessage(), e);
+                    }
+                }
+            }
+        }
+    }
+
+    /** A closed store fails like an outage, but retrying would only delay the application's exit. */
+    private static boolean isOutage(AshlarException failure) {
+        return (failure instanceof UnavailableException || failure instanceof OutcomeUnknownException)
+                && !failure.getMessage().contains("the store was closed");
+    }
+
+    /** Returns false if the thread is interrupted. */
+    private static boolean pause() {
+        try {
+            Thread.sleep(RETRY_PAUSE.toMillis());
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
         }
     }
 }

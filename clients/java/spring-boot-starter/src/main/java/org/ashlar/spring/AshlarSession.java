@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.springframework.session.Session;
@@ -20,40 +21,51 @@ public final class AshlarSession implements Session {
     private static final Duration NEVER = Duration.ofSeconds(-1);
 
     private final UnaryOperator<String> newIdFor; // It receives the ID under which the session is stored.
+    private final Predicate<Saved> extend; // It restarts the timeout of the stored session, and returns whether it could.
     private final Instant created;
     private final Map<String, Object> attributes = new ConcurrentHashMap<>();
     private final Set<String> changedAttributes = ConcurrentHashMap.newKeySet();
     private volatile String id;
     private volatile Instant accessed;
+    private volatile Instant idleSince; // Unlike a loaded access time, it is always from this machine's clock.
+    private volatile boolean isExtended;
     private volatile Duration timeout;
     private volatile Renewal renewal = Renewal.FROM_NOW;
-    private volatile Saved saved = new Saved(null, SessionValues.NONE, null);
+    private volatile Saved saved = new Saved(null, SessionValues.NONE);
 
     /**
      * The session as this request last loaded or saved it.
      *
      * @param id null if the session is new
-     * @param expires null if the session is new or never expires
      */
-    record Saved(String id, SessionValues values, Instant expires) {}
+    record Saved(String id, SessionValues values) {}
 
     /** Creates a new session. */
-    AshlarSession(String id, Duration timeout, UnaryOperator<String> newIdFor) {
+    AshlarSession(String id, Duration timeout, UnaryOperator<String> newIdFor, Predicate<Saved> extend) {
         this.newIdFor = newIdFor;
+        this.extend = extend;
         this.id = id;
         this.timeout = bounded(timeout);
         created = Instant.now();
         accessed = created;
+        idleSince = created;
     }
 
-    /** Deserializes a stored session. It reads all attributes at once, so that an unreadable one cannot fail the request later. */
-    AshlarSession(Saved saved, AshlarSerializer serializer, UnaryOperator<String> newIdFor) throws IOException, ClassNotFoundException {
+    /**
+     * Deserializes a stored session. It reads all attributes at once, so that an unreadable one cannot fail the request later.
+     *
+     * @param expires null if the session never expires
+     */
+    AshlarSession(Saved saved, Instant expires, AshlarSerializer serializer, UnaryOperator<String> newIdFor, Predicate<Saved> extend)
+            throws IOException, ClassNotFoundException {
         this.newIdFor = newIdFor;
+        this.extend = extend;
         this.saved = saved;
         id = saved.id();
         timeout = saved.values().timeout();
         created = saved.values().created();
-        accessed = lastAccess(saved);
+        accessed = lastAccess(saved.values(), expires);
+        idleSince = Instant.now();
         renewal = Renewal.NONE;
         for (Map.Entry<String, ByteBuffer> field : saved.values().fields().entrySet()) {
             if (field.getKey().startsWith(SessionValues.ATTRIBUTE)) {
@@ -63,12 +75,11 @@ public final class AshlarSession implements Session {
     }
 
     /** A touch stores no time, but the expiry reveals when it happened. None happens within a quarter of the timeout after a write. */
-    private static Instant lastAccess(Saved saved) {
-        SessionValues values = saved.values();
-        if (saved.expires() == null) {
+    private static Instant lastAccess(SessionValues values, Instant expires) {
+        if (expires == null) {
             return values.accessed();
         }
-        Instant renewed = saved.expires().minus(values.ttl());
+        Instant renewed = expires.minus(values.ttl());
         return renewed.isAfter(values.accessed().plus(values.timeout().dividedBy(8))) ? renewed : values.accessed();
     }
 
@@ -121,10 +132,13 @@ public final class AshlarSession implements Session {
         return created;
     }
 
+    /** Records an access. If the time is the present, this extends the stored session at once, so that it cannot expire before the save. */
     @Override
     public void setLastAccessedTime(Instant time) {
         renewal = time.isBefore(Instant.now().minusSeconds(1)) ? Renewal.FROM_LAST_ACCESS : Renewal.FROM_NOW;
         accessed = time;
+        idleSince = time;
+        isExtended = renewal == Renewal.FROM_NOW && saved.id() != null && extend.test(saved);
     }
 
     /** Returns the time of the last access. In a session that was just loaded, it may be early by up to a quarter of the timeout. */
@@ -148,10 +162,15 @@ public final class AshlarSession implements Session {
         return timeout;
     }
 
+    /** A session that a node has just returned has not expired, whatever this machine's clock shows, so its timeout counts from the load. */
     @Override
     public boolean isExpired() {
-        Instant end = renewal == Renewal.NONE && saved.expires() != null ? saved.expires() : accessed.plus(timeout);
-        return !timeout.isNegative() && !Instant.now().isBefore(end);
+        return timeout.isZero() || !timeout.isNegative() && !Instant.now().isBefore(idleSince.plus(timeout));
+    }
+
+    /** Returns whether the timeout must still be restarted, even if nothing has changed. */
+    boolean needsExtension() {
+        return renewal == Renewal.FROM_NOW && !isExtended;
     }
 
     Saved saved() {
@@ -207,6 +226,7 @@ public final class AshlarSession implements Session {
     void markSaved(Saved now) {
         saved = now;
         renewal = Renewal.NONE;
+        isExtended = false;
         changedAttributes.clear();
     }
 }

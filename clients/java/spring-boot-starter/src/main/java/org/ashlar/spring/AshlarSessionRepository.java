@@ -4,17 +4,15 @@ import static org.ashlar.spring.SessionTable.recordOf;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.WeakHashMap;
+import org.ashlar.client.AshlarException;
 import org.ashlar.client.Entry;
-import org.ashlar.client.OutcomeUnknownException;
 import org.ashlar.client.Store;
-import org.ashlar.client.UnavailableException;
 import org.ashlar.spring.AshlarSession.Saved;
 import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.MapSession;
@@ -72,7 +70,7 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
 
     @Override
     public AshlarSession createSession() {
-        return new AshlarSession(newIdFor(null), defaultTimeout, this::newIdFor);
+        return new AshlarSession(newIdFor(null), defaultTimeout, this::newIdFor, this::extend);
     }
 
     private String newIdFor(String storedId) {
@@ -96,31 +94,29 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
         }
         SessionValues values = session.serialize(serializer, () -> userHash(principals.resolveIndexValueFor(session)));
         SessionChanges changes = new SessionChanges(saved.values(), values);
-        Instant expires;
         if (saved.id() == null) {
-            expires = expiryOf(updates.create(id, values, session.renewal()));
+            updates.create(id, values, session.renewal());
         } else if (!id.equals(saved.id())) {
-            expires = expiryOf(updates.move(saved.id(), id, changes, session.renewal()));
+            updates.move(saved.id(), id, changes, session.renewal());
             unsavedIds.remove(id);
         } else if (!values.equals(saved.values())) {
-            expires = expiryOf(updates.update(id, changes, session.renewal()));
-        } else {
-            expires = session.renewal() == Renewal.FROM_NOW ? extend(saved) : saved.expires();
+            updates.update(id, changes, session.renewal());
+        } else if (session.needsExtension()) {
+            extend(saved);
         }
-        session.markSaved(new Saved(id, values, expires));
+        session.markSaved(new Saved(id, values));
     }
 
-    /** Ensures that an unchanged session has its whole timeout left, and returns its expiry. */
-    private Instant extend(Saved saved) {
-        Duration timeout = saved.values().timeout();
-        if (timeout.isNegative() || saved.expires() != null && saved.expires().isAfter(Instant.now().plus(timeout))) {
-            return saved.expires();
-        }
+    /** Ensures that a stored session has its whole timeout left. A failure does not fail the request, and only makes this return false. */
+    private boolean extend(Saved saved) {
         try {
-            return expiryOf(SessionTable.retrying(() -> table.touch(saved.id(), saved.values())));
-        } catch (UnavailableException | OutcomeUnknownException e) {
+            if (!saved.values().timeout().isNegative()) {
+                SessionTable.retrying(() -> table.touch(saved.id(), saved.values()));
+            }
+            return true;
+        } catch (AshlarException e) {
             notExtended.log(e);
-            return saved.expires();
+            return false;
         }
     }
 
@@ -134,7 +130,8 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
             return null;
         }
         try {
-            return new AshlarSession(new Saved(table.idOf(entry), entry.value().values(), expiryOf(entry)), serializer, this::newIdFor);
+            Saved saved = new Saved(table.idOf(entry), entry.value().values());
+            return new AshlarSession(saved, entry.expires().orElse(null), serializer, this::newIdFor, this::extend);
         } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError e) {
             // The session stays stored, because during a rolling upgrade other instances can still read it.
             unreadable.log(e);
@@ -183,9 +180,5 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
 
     private String userHash(String principal) {
         return principal == null ? null : KeyNames.hash(prefix + principal);
-    }
-
-    private static Instant expiryOf(Entry<?> entry) {
-        return entry.expires().orElse(null);
     }
 }

@@ -4,9 +4,13 @@ import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.nio.Buffer;
+import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Date;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -19,7 +23,8 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Converts cache keys to text that is the same in every process. Composite keys are taken apart and their parts are escaped, because their
- * {@code toString} is ambiguous: the arguments ("a, b", "c") and ("a", "b, c") would share a cached result.
+ * {@code toString} is ambiguous: the arguments ("a, b", "c") and ("a", "b, c") would share a cached result. Each kind of composite
+ * except a list begins with a backslash and a letter, which escaped text never contains.
  */
 final class CacheKeys {
     private static final Pattern SPECIAL = Pattern.compile("[\\\\,\\[\\]]");
@@ -43,19 +48,28 @@ final class CacheKeys {
         } else if (key instanceof CharSequence || key instanceof Number) {
             return escape(key.toString());
         } else if (key.getClass() == SimpleKey.class) {
-            return encode(read(SIMPLE_KEY_PARAMETERS, key));
+            return "\\k" + joinArray(read(SIMPLE_KEY_PARAMETERS, key));
         } else if (key.getClass().isArray()) {
-            return join(IntStream.range(0, Array.getLength(key)).mapToObj(i -> encode(Array.get(key, i))));
+            return "\\a" + joinArray(key);
         } else if (key instanceof Set<?> set) {
-            return join(set.stream().map(CacheKeys::encode).sorted());
+            return "\\s" + join(set.stream().map(CacheKeys::encode).sorted());
         } else if (key instanceof Collection<?> collection) {
             return join(collection.stream().map(CacheKeys::encode));
         } else if (key instanceof Map<?, ?> map) {
-            return join(map.entrySet().stream().map(entry -> encode(Arrays.asList(entry.getKey(), entry.getValue()))).sorted());
+            return "\\m" + join(map.entrySet().stream().map(CacheKeys::encode).sorted());
+        } else if (key instanceof Map.Entry<?, ?> entry) {
+            return "\\e" + join(Stream.of(encode(entry.getKey()), encode(entry.getValue())));
         } else if (key instanceof Optional<?> optional) {
-            return join(optional.stream().map(CacheKeys::encode));
-        } else if (key.getClass() == Date.class) {
-            return ((Date) key).toInstant().toString(); // Its toString drops the milliseconds and depends on the time zone.
+            return "\\o" + join(optional.stream().map(CacheKeys::encode));
+        } else if (key instanceof ByteBuffer buffer) {
+            byte[] bytes = new byte[buffer.remaining()];
+            buffer.duplicate().get(bytes);
+            return "\\b" + HexFormat.of().formatHex(bytes);
+        } else if (key instanceof Buffer) {
+            throw new IllegalArgumentException("a " + key.getClass().getName() + " cannot be part of a cache key, because its toString omits "
+                    + "its content: use an array");
+        } else if (key instanceof Date date) {
+            return instantOf(date).toString(); // Its toString drops the milliseconds and depends on the time zone.
         }
         return encodeObject(key);
     }
@@ -72,6 +86,18 @@ final class CacheKeys {
                     .map(component -> encode(read(ReflectionUtils.findField(type, component.getName()), key))));
         }
         return escape(key.toString());
+    }
+
+    private static Instant instantOf(Date date) {
+        try {
+            return date.toInstant(); // This includes the nanoseconds of a java.sql.Timestamp.
+        } catch (UnsupportedOperationException e) {
+            return Instant.ofEpochMilli(date.getTime());
+        }
+    }
+
+    private static String joinArray(Object array) {
+        return join(IntStream.range(0, Array.getLength(array)).mapToObj(i -> encode(Array.get(array, i))));
     }
 
     private static Object read(Field field, Object owner) {

@@ -12,6 +12,7 @@ import org.ashlar.client.OutcomeUnknownException;
 import org.ashlar.client.Range;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Table;
+import org.ashlar.client.UnavailableException;
 import org.springframework.cache.support.NullValue;
 
 /** Stores the values of one cache. In its results, null is a miss, and {@link NullValue#INSTANCE} is a cached null. */
@@ -19,7 +20,7 @@ final class CacheTable {
     private static final byte[] NULL = {0};
     private static final int MAX_ATTEMPTS = 10;
 
-    private final Table<byte[]> table;
+    private final LevelFallback level;
     private final String prefix;
     private final Duration ttl; // null for the table's default
     private final AshlarSerializer serializer;
@@ -27,7 +28,7 @@ final class CacheTable {
     private final RepeatedWarning notStored;
 
     CacheTable(Table<byte[]> table, String prefix, Duration ttl, AshlarSerializer serializer) {
-        this.table = table;
+        level = new LevelFallback(table);
         this.prefix = prefix;
         this.ttl = ttl;
         this.serializer = serializer;
@@ -36,11 +37,15 @@ final class CacheTable {
     }
 
     Table<byte[]> table() {
-        return table;
+        return level.table();
+    }
+
+    private Entry<byte[]> read(String key) {
+        return level.call(table -> table.get(prefix + key));
     }
 
     Object get(String key) {
-        Entry<byte[]> entry = table.get(prefix + key);
+        Entry<byte[]> entry = read(key);
         if (entry.siblings().size() > 1) {
             evictIfOlderValueCouldReappear(entry);
         }
@@ -51,30 +56,44 @@ final class CacheTable {
     private void evictIfOlderValueCouldReappear(Entry<byte[]> entry) {
         try {
             // With a merge function, an entry has the expiry of its longest-lived sibling.
-            Entry<byte[]> merged = table.withMerge(siblings -> siblings.get(0)).get(entry.key());
+            Entry<byte[]> merged = table().withMerge(siblings -> siblings.get(0)).get(entry.key());
             if (merged.expires().orElse(Instant.MAX).isAfter(entry.expires().orElse(Instant.MAX))) {
-                table.remove(entry);
+                table().remove(entry);
             }
         } catch (AshlarException e) {
             // The value that was read is valid anyway, and the next read repeats this check.
         }
     }
 
-    /** Stores a value. If it is too large, the previous value is removed instead, because it is out of date. */
+    /** Stores a value. If it cannot be serialized or there is no room for it, the previous value is removed, because it is out of date. */
     void put(String key, Object value) {
-        byte[] data = encode(value);
+        byte[] data;
         try {
-            if (ttl == null) {
-                table.put(prefix + key, data);
-            } else {
-                table.put(prefix + key, data, ttl);
-            }
+            data = encode(value);
+        } catch (RuntimeException e) {
+            remove(key);
+            throw e;
+        }
+        try {
+            level.call(table -> {
+                if (ttl == null) {
+                    table.put(prefix + key, data);
+                } else {
+                    table.put(prefix + key, data, ttl);
+                }
+                return null;
+            });
         } catch (RejectedException e) {
             if (e.code() != ErrorCode.INVALID_REQUEST) {
                 throw e;
             }
             notStored.log(e.getMessage());
             remove(key);
+        } catch (UnavailableException e) {
+            if (e.code() == ErrorCode.NO_SPACE) {
+                remove(key);
+            }
+            throw e;
         }
     }
 
@@ -82,7 +101,7 @@ final class CacheTable {
     Object putIfAbsent(String key, Object value) {
         byte[] data = encode(value);
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-            Entry<byte[]> entry = table.get(prefix + key);
+            Entry<byte[]> entry = read(key);
             Object existing = decode(entry);
             if (existing != null || saveIfUnchanged(entry, data)) {
                 return existing;
@@ -93,19 +112,26 @@ final class CacheTable {
 
     private boolean saveIfUnchanged(Entry<byte[]> entry, byte[] data) {
         try {
-            Optional<?> saved = ttl == null ? table.saveIfUnchanged(entry, data) : table.saveIfUnchanged(entry, data, ttl);
+            Optional<?> saved = ttl == null ? table().saveIfUnchanged(entry, data) : table().saveIfUnchanged(entry, data, ttl);
             return saved.isPresent();
         } catch (OutcomeUnknownException e) {
-            return e.canSettle() ? e.settle() : table.get(entry.key()).siblings().stream().anyMatch(sibling -> Arrays.equals(sibling, data));
+            return e.canSettle() ? e.settle() : table().get(entry.key()).siblings().stream().anyMatch(sibling -> Arrays.equals(sibling, data));
         }
     }
 
     boolean remove(String key) {
-        return table.remove(prefix + key);
+        try {
+            return level.call(table -> table.remove(prefix + key));
+        } catch (RejectedException e) {
+            if (table().exists(prefix + key)) {
+                throw e;
+            }
+            return false; // A read-only table refuses even the remove of a missing key.
+        }
     }
 
     boolean removeAll() {
-        return table.removeAll(Range.prefix(prefix)) > 0;
+        return level.call(table -> table.removeAll(Range.prefix(prefix))) > 0;
     }
 
     private byte[] encode(Object value) {

@@ -2,48 +2,51 @@ package org.ashlar.spring;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import org.ashlar.client.AshlarException;
-import org.ashlar.client.Consistency;
 import org.ashlar.client.Store;
-import org.ashlar.client.Table;
+import org.ashlar.spring.TableProbe.Role;
 
 /**
- * The result of a health check. The status is {@code UP} only if a node has responded, and each configured table has served a read and has
- * a suitable resolver. The check ends at the first failure, so that an outage costs only one timeout.
+ * The result of a health check. The status is {@code UP} only if a node has responded and each configured table has passed its
+ * {@link TableProbe}. An outage of only some keys appears in the details but leaves the status {@code UP}, because every instance of the
+ * application sees the same outage, and taking them all out of service would also fail the users whose keys are available.
  */
 record HealthReport(String status, Map<String, String> details) {
-    private static final String PROBE_KEY = KeyNames.prefix("health");
+    // The tables are probed in parallel, so that a partial outage does not cost one timeout for each.
+    private static final Executor NEW_THREAD = task -> {
+        Thread thread = new Thread(task, "ashlar-health");
+        thread.setDaemon(true);
+        thread.start();
+    };
 
     static HealthReport of(Store store, AshlarProperties properties) {
         Map<String, String> details = new LinkedHashMap<>();
         try {
             store.ping();
-            probe(store, "sessionTable", properties.session().table(), SessionTable::requireDefaultResolver, details);
-            probe(store, "sessionIndexTable", properties.session().indexTable(), table -> {}, details);
-            probe(store, "cacheTable", properties.cache().table(), table -> {}, details);
-            probe(store, "lockTable", properties.lock().table(), HealthReport::requireSerial, details);
-            return new HealthReport("UP", details);
-        } catch (AshlarException | IllegalStateException e) {
-            details.put("error", e.getMessage());
-            return new HealthReport("DOWN", details);
+        } catch (AshlarException e) {
+            return new HealthReport("DOWN", Map.of("error", e.getMessage()));
         }
-    }
-
-    private static void probe(Store store, String role, String name, Consumer<Table<?>> checkResolver, Map<String, String> details) {
-        if (name != null) {
-            details.put(role, name);
-            Table<?> table = store.table(name);
-            Table<?> withOwnLevel = table.withConsistency(Consistency.DEFAULT); // A serial table rejects other levels.
-            checkResolver.accept(withOwnLevel);
-            (withOwnLevel.isSerial() ? withOwnLevel : table).exists(PROBE_KEY);
+        Map<Role, CompletableFuture<Integer>> probes = new LinkedHashMap<>();
+        for (Role role : Role.values()) {
+            String name = role.tableIn(properties);
+            if (name != null) {
+                details.put(role.detail, name);
+                probes.put(role, CompletableFuture.supplyAsync(new TableProbe(store.table(name), role)::run, NEW_THREAD));
+            }
         }
-    }
-
-    private static void requireSerial(Table<?> table) {
-        if (!table.isSerial()) {
-            throw new IllegalStateException("locks need a serial table, and " + table.name()
-                    + " is not one: create one with `ashlar table create NAME --resolver serial`");
-        }
+        probes.forEach((role, probe) -> {
+            try {
+                int unavailable = probe.join();
+                if (unavailable > 0) {
+                    details.put(role.detail + "Unavailable", unavailable + " of " + TableProbe.KEYS + " sampled keys");
+                }
+            } catch (CompletionException e) {
+                details.putIfAbsent("error", role.detail + ": " + e.getCause().getMessage());
+            }
+        });
+        return new HealthReport(details.containsKey("error") ? "DOWN" : "UP", details);
     }
 }

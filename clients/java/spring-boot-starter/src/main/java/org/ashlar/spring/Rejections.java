@@ -3,13 +3,18 @@ package org.ashlar.spring;
 import org.ashlar.client.ErrorCode;
 import org.ashlar.client.RejectedException;
 
-/** Distinguishes the two reasons for which a node rejects a well-formed write as invalid. Both have the same error code. */
+/** Distinguishes the reasons for which a node rejects a well-formed request as invalid. All have the same error code. */
 final class Rejections {
     private Rejections() {}
 
     /** Returns whether concurrent writers have reached the limit of siblings. The write can then succeed after a new read. */
     static boolean hasTooManySiblings(RejectedException rejection) {
         return rejection.code() == ErrorCode.INVALID_REQUEST && rejection.getMessage().contains("limits.siblings_refuse");
+    }
+
+    /** Returns whether a serial table has refused the request's consistency level. */
+    static boolean needsMajority(RejectedException rejection) {
+        return rejection.code() == ErrorCode.INVALID_REQUEST && rejection.getMessage().contains("every request needs a majority");
     }
 
     static boolean isTooLarge(RejectedException rejection) {

@@ -19,25 +19,31 @@ final class SessionIndex {
         this.table = table.withLatest();
     }
 
-    /** Ensures that the session is listed for longer than its TTL from now. */
-    void add(String id, SessionValues values) {
+    /**
+     * Lists the session for longer than its TTL from now. If the key was only touched, this returns its expiry by the node's clock, and
+     * otherwise {@link Instant#MAX}.
+     */
+    Instant add(String id, SessionValues values) {
         if (values.user() == null) {
-            return;
+            return Instant.MAX;
         }
         String key = prefix(values.user()) + id;
-        if (values.ttl().isZero()) {
-            Entry<byte[]> entry = table.get(key);
-            if (!entry.exists() || entry.expires().isPresent()) {
-                table.save(entry, EMPTY, Duration.ZERO);
-            }
-            return;
+        Duration ttl = ttlOf(values);
+        Entry<byte[]> entry = ttl.isZero() ? table.get(key) : table.touch(key, ttl);
+        if (entry.exists() && entry.expires().isEmpty() == ttl.isZero()) {
+            return entry.expires().orElse(Instant.MAX);
         }
-        Duration ttl = values.ttl().plus(SessionTable.MARGIN);
-        Instant needed = Instant.now().plus(ttl).minus(SessionTable.MARGIN.dividedBy(2));
-        Entry<byte[]> entry = table.touch(key, ttl);
-        if (entry.expires().filter(needed::isBefore).isEmpty()) {
-            table.save(entry, EMPTY, ttl);
-        }
+        table.save(entry, EMPTY, ttl);
+        return Instant.MAX;
+    }
+
+    /** Does the same as {@link #add}, but always writes the key. */
+    void rewrite(String id, SessionValues values) {
+        table.put(prefix(values.user()) + id, EMPTY, ttlOf(values));
+    }
+
+    private static Duration ttlOf(SessionValues values) {
+        return values.ttl().isZero() ? Duration.ZERO : values.ttl().plus(SessionTable.MARGIN);
     }
 
     List<String> sessionIds(String user) {

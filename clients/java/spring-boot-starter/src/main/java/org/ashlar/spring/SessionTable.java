@@ -9,19 +9,22 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.ashlar.client.AshlarException;
 import org.ashlar.client.Entry;
+import org.ashlar.client.ErrorCode;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Table;
+import org.ashlar.client.UnavailableException;
 
 /** Reads and writes the record of one session ID at a time, and keeps the index in step. {@link SessionUpdates} combines these steps. */
 final class SessionTable {
     /** The time by which an end marker or an index entry outlives its session, so that it also outlasts a write that is in progress. */
     static final Duration MARGIN = Duration.ofMinutes(2);
+    /** The TTL of an end marker for a session that could not be read, and whose timeout is therefore unknown. */
+    private static final Duration BLIND_MARKER_TTL = Duration.ofDays(1);
     private static final int MAX_ATTEMPTS = 10;
 
     private final Table<SessionRecord> table;
     private final String prefix;
     private final SessionIndex index; // null if there is no index table
-    private volatile boolean isResolverChecked;
 
     SessionTable(Table<SessionRecord> table, String prefix, SessionIndex index) {
         this.table = table.withMerge(SessionRecord::merge);
@@ -63,11 +66,13 @@ final class SessionTable {
     }
 
     private Entry<SessionRecord> get(String id) {
-        if (!isResolverChecked) {
-            requireDefaultResolver(table);
-            isResolverChecked = true;
-        }
-        return table.get(prefix + id);
+        return checkResolver(table.get(prefix + id));
+    }
+
+    /** Every read reveals the resolver, so this costs no request, and notices a table that was created again with another one. */
+    private Entry<SessionRecord> checkResolver(Entry<SessionRecord> read) {
+        requireDefaultResolver(table);
+        return read;
     }
 
     /** Returns the IDs of all sessions in the table that may belong to this user. */
@@ -120,10 +125,17 @@ final class SessionTable {
         return table.save(read, record, values.ttl());
     }
 
-    /** Restarts the timeout of a session without rewriting it. {@code loaded} is the session as the request has seen it. */
+    /**
+     * Restarts the timeout of a session without rewriting it. The node decides by its own clock whether that needs a write.
+     * {@code loaded} is the session as the request has seen it.
+     */
     Entry<SessionRecord> touch(String id, SessionValues loaded) {
-        addToIndex(id, loaded);
-        Entry<SessionRecord> entry = reconcile(table.touch(prefix + id, loaded.timeout()));
+        Instant listedUntil = addToIndex(id, loaded);
+        Entry<SessionRecord> touched = checkResolver(table.touch(prefix + id, loaded.timeout()));
+        if (recordOf(touched).isLive() && touched.expires().filter(listedUntil::isBefore).isPresent()) {
+            index.rewrite(id, loaded); // A touch that reaches too few replicas does not fail, but only reports the old expiry.
+        }
+        Entry<SessionRecord> entry = reconcile(touched);
         SessionValues current = recordOf(entry).values();
         boolean isAsLoaded = current.agreesWith(loaded, SessionValues.TIMEOUT) && Objects.equals(current.user(), loaded.user());
         // If another request has changed the timeout or the user, the touch has set the wrong TTL or extended the wrong index entry.
@@ -145,8 +157,10 @@ final class SessionTable {
                 table.save(entry, marker, ttl.isZero() ? ttl : ttl.plus(MARGIN));
             } else if (record.hasEnded()) {
                 table.save(entry, SessionRecord.merge(List.of(record, marker)));
+            } else if (!entry.exists()) {
+                markMissingAsEnded(entry, marker);
             }
-            return record.isLive() || record.hasEnded();
+            return record.isLive() || record.hasEnded() || !entry.exists();
         });
         if (isWritten) {
             Entry<SessionRecord> entry = get(id);
@@ -156,12 +170,20 @@ final class SessionTable {
         return seen;
     }
 
-    private void addToIndex(String id, SessionValues values) {
-        if (index != null) {
-            retrying(() -> {
-                index.add(id, values);
-                return null;
-            });
+    /** A node whose clock is fast reports a live session as expired. The read's context covers it anyway, so the marker replaces it. */
+    private void markMissingAsEnded(Entry<SessionRecord> read, SessionRecord marker) {
+        try {
+            table.save(read, marker, BLIND_MARKER_TTL);
+        } catch (UnavailableException e) {
+            if (e.code() != ErrorCode.NO_SPACE) {
+                throw e;
+            }
+            table.remove(read.key()); // A table at its quota accepts no new key, but that must not prevent a logout.
         }
+    }
+
+    /** Returns the result of {@link SessionIndex#add}. */
+    private Instant addToIndex(String id, SessionValues values) {
+        return index == null ? Instant.MAX : retrying(() -> index.add(id, values));
     }
 }

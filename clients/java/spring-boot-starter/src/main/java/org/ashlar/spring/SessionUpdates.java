@@ -23,19 +23,21 @@ final class SessionUpdates {
         this.table = table;
     }
 
-    Entry<SessionRecord> create(String id, SessionValues values, Renewal renewal) {
+    void create(String id, SessionValues values, Renewal renewal) {
         Entry<SessionRecord> entry = table.read(id);
         SessionRecord record = recordOf(entry);
         // The session itself may be there already, if an earlier attempt to save it has failed with an unknown outcome.
         if (record.isLive() && !record.values().agreesWith(values, SessionValues.CREATED)) {
             throw new IllegalStateException("the new session's ID is already in use: the SessionIdGenerator must return unique IDs");
         }
-        return record.hasEnded() ? entry : table.write(entry, values, renewal);
+        if (!record.hasEnded()) {
+            table.write(entry, values, renewal);
+        }
     }
 
     /** Applies the changes to the stored session. If it has moved, only the removals reach the new ID, and if it has ended, nothing is written. */
-    Entry<SessionRecord> update(String id, SessionChanges changes, Renewal renewal) {
-        return SessionTable.retrying(() -> {
+    void update(String id, SessionChanges changes, Renewal renewal) {
+        SessionTable.retrying(() -> {
             Entry<SessionRecord> entry = table.read(id);
             SessionRecord record = recordOf(entry);
             if (!record.isLive()) {
@@ -69,13 +71,13 @@ final class SessionUpdates {
      * Stores the session under a new ID, with the changes of this and of concurrent requests, and then ends the old ID. If the session has
      * been logged out or has expired, the new one gets only the attributes that this request has added.
      */
-    Entry<SessionRecord> move(String oldId, String newId, SessionChanges changes, Renewal renewal) {
+    void move(String oldId, String newId, SessionChanges changes, Renewal renewal) {
         SessionRecord old = recordOf(table.read(oldId));
         // If another request has already moved the session, as when a login is sent twice, this one continues with what it knows.
         SessionValues inherited = old.isLive() ? old.values()
                 : liveSuccessors(old).stream().findFirst().map(entry -> changes.knownPartOf(entry.value().values())).orElse(SessionValues.NONE);
         SessionValues stored = changes.applyTo(inherited);
-        Entry<SessionRecord> entry = create(newId, stored, renewal);
+        create(newId, stored, renewal);
 
         List<SessionRecord> seen = new ArrayList<>(table.markEnded(oldId, SessionRecord.movedTo(newId)));
         if (SessionRecord.merge(seen).state() == SessionRecord.State.LOGGED_OUT) {
@@ -85,7 +87,9 @@ final class SessionUpdates {
             inherited = SessionRecord.merge(seen.stream().filter(SessionRecord::isLive).toList()).values();
         }
         SessionValues corrected = changes.applyTo(inherited); // It differs if another request wrote or logged out during the move.
-        return corrected.equals(stored) ? entry : update(newId, new SessionChanges(stored, corrected), Renewal.FROM_NOW);
+        if (!corrected.equals(stored)) {
+            update(newId, new SessionChanges(stored, corrected), Renewal.FROM_NOW);
+        }
     }
 
     /** Ends a session, even if another request has just moved it to a new ID. */

@@ -124,7 +124,32 @@ class AutoConfigurationTest {
         with(ALL_TABLES).with("ashlar.consistency=one").run(context -> assertThat(health(context)).startsWith("UP").contains("lockTable=locks"));
         Map.of("ashlar.cache.table=missing", "missing", "ashlar.lock.table=cache", "--resolver serial", "ashlar.session.table=latest", "default resolver")
                 .forEach((setting, reason) -> with(ALL_TABLES).with(setting).run(context -> assertThat(health(context)).startsWith("DOWN").contains(reason)));
+        for (String table : List.of("locks", "crdt")) {
+            with(ALL_TABLES).with("ashlar.session.index-table=" + table)
+                    .run(context -> assertThat(health(context)).startsWith("DOWN").contains("sessionIndexTable: ", "touch"));
+        }
         with("management.health.ashlar.enabled=false").run(context -> assertThat(context.containsBean("ashlarHealthIndicator")).isFalse());
+    }
+
+    @Test
+    void healthIsDownWhileATableIsReadOnlyAndLoadsStillSucceed() {
+        String table = "t" + name.substring(0, 8);
+        Fixtures.manageTable("create " + table);
+        Fixtures.manageTable("alter " + table + " --read-only");
+        with("ashlar.cache.table=" + table).run(context -> {
+            assertThat(health(context)).startsWith("DOWN").contains("read-only");
+            assertThat(cache(context, "prices").get("tea", () -> 3)).isEqualTo(3);
+        });
+    }
+
+    @Test
+    void aSerialCacheTableIgnoresTheStoresConsistencyLevel() {
+        with("ashlar.cache.table=locks", "ashlar.consistency=local_quorum").run(context -> {
+            assertThat(health(context)).startsWith("UP");
+            cache(context, "prices").put("tea", 3);
+            assertThat(cache(context, "prices").get("tea", Integer.class)).isEqualTo(3);
+            cache(context, "other").clear();
+        });
     }
 
     @Test

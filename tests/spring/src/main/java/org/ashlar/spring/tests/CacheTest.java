@@ -10,18 +10,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.sql.Time;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Date;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.ashlar.client.Entry;
 import org.ashlar.client.RejectedException;
+import org.ashlar.client.Store;
 import org.ashlar.client.Table;
 import org.ashlar.spring.AshlarCacheManager;
 import org.junit.jupiter.api.AfterEach;
@@ -72,7 +79,9 @@ class CacheTest {
     void differentKeysNeverShareAValue() {
         List<Object> keys = List.of(new SimpleKey("a, b", "c"), new SimpleKey("a", "b, c"), new SimpleKey("a", null), new SimpleKey("a", "null"),
                 SimpleKey.EMPTY, List.of(""), "[]", "", new Pair("a, second=b", "c"), new Pair("a", "b, second=c"), new int[] {1, 2}, new int[] {12},
-                new Date(1), new Date(2), Map.of("a", 1), Map.of("a", 2), "x".repeat(20_000) + 1, "x".repeat(20_000) + 2, "\ud800", "\ud801");
+                new Date(1), new Date(2), Map.of("a", 1), Map.of("a", 2), "x".repeat(20_000) + 1, "x".repeat(20_000) + 2, "\ud800", "\ud801",
+                ByteBuffer.wrap(new byte[] {1}), ByteBuffer.wrap(new byte[] {2}), new SimpleKey("a", "b"), List.of("a", "b"), Set.of("a", "b"),
+                List.of(), Optional.empty(), Map.entry("a=b", "c"), Map.entry("a", "b=c"), new Time(1000), new Time(86_401_000));
         keys.forEach(key -> cache.put(key, keys.indexOf(key)));
         keys.forEach(key -> assertThat(cache.get(key, Integer.class)).isEqualTo(keys.indexOf(key)));
     }
@@ -183,5 +192,40 @@ class CacheTest {
             assertThat(results).filteredOn(Objects::isNull).hasSize(1);
             assertThat(serial.getCache("seats").get("12A", Integer.class)).isEqualTo(results.indexOf(null));
         }
+    }
+
+    @Test
+    void aValueThatWasEvictedWhileItWasBeingStoredIsRemoved() {
+        AtomicReference<Runnable> afterNextRequest = new AtomicReference<>();
+        try (Store store = Fixtures.connectWithHook(afterNextRequest);
+                AshlarCacheManager hooked = new AshlarCacheManager(store, "cache", namespace, JAVA, name -> HOUR)) {
+            Cache prices = hooked.getCache("prices");
+            prices.get("tea", () -> {
+                afterNextRequest.set(() -> CompletableFuture.runAsync(() -> prices.evict("tea")).join()); // That request is the put's read.
+                return "out of date";
+            });
+            assertThat(prices.get("tea")).isNull();
+        }
+    }
+
+    @Test
+    void thoseWhoWaitForAnInterruptedLoaderLoadAgain() throws Exception {
+        FutureTask<String> waiter = new FutureTask<>(() -> cache.get("tea", () -> "green"));
+        Thread thread = new Thread(waiter);
+        assertThatThrownBy(() -> cache.get("tea", () -> {
+            thread.start();
+            Fixtures.waitUntil(() -> Arrays.stream(thread.getStackTrace())
+                    .anyMatch(frame -> frame.getClassName().endsWith(".AshlarCache") && frame.getMethodName().equals("await")));
+            throw new InterruptedException();
+        })).hasCauseInstanceOf(InterruptedException.class);
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(waiter.get()).isEqualTo("green");
+    }
+
+    @Test
+    void anUnserializableValueEvictsTheOldOne() {
+        cache.put("tea", 3);
+        assertThatThrownBy(() -> cache.put("tea", new Object())).hasMessageContaining("cannot serialize");
+        assertThat(cache.get("tea")).isNull();
     }
 }

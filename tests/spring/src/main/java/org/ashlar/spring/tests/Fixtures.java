@@ -1,14 +1,19 @@
 package org.ashlar.spring.tests;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.ashlar.client.Ashlar;
@@ -28,6 +33,28 @@ final class Fixtures {
 
     static String unique() {
         return UUID.randomUUID().toString();
+    }
+
+    /** Runs {@code ashlar table} with these arguments. */
+    static void manageTable(String arguments) {
+        ProcessBuilder builder = new ProcessBuilder(System.getProperty("test.cli"), "table").redirectErrorStream(true);
+        builder.command().addAll(List.of(arguments.split(" ")));
+        builder.environment().putAll(Map.of("ASHLAR_ENDPOINTS", NODE, "ASHLAR_ADMIN", System.getProperty("test.admin"), "ASHLAR_TIMEOUT", "60s"));
+        try {
+            Process process = builder.start();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            if (process.waitFor() != 0) {
+                throw new AssertionError(output);
+            }
+        } catch (IOException | InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Connects to the node, and runs the action that {@code next} holds, once, after the next request has returned. */
+    static Store connectWithHook(AtomicReference<Runnable> next) {
+        return Ashlar.builder().nodes(NODE).timeout(Duration.ofSeconds(60))
+                .onCall(attempt -> Optional.ofNullable(next.getAndSet(null)).ifPresent(Runnable::run)).connect();
     }
 
     /** Returns bytes that cannot be compressed. */

@@ -12,6 +12,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
@@ -35,6 +39,11 @@ class LockTest {
         return provider.lock(lasting(HOUR, Duration.ZERO));
     }
 
+    private void expireLock() throws InterruptedException {
+        table.put(name, table.get(name).value(), Duration.ofMillis(1));
+        Fixtures.waitUntil(() -> !table.exists(name));
+    }
+
     @Test
     void oneOfManyCallersGetsTheLockAndUnlockingFreesIt() {
         assertThat(Fixtures.inParallel(16, i -> lock()).stream().flatMap(Optional::stream)).singleElement().satisfies(SimpleLock::unlock);
@@ -52,10 +61,13 @@ class LockTest {
 
     @Test
     void aHolderWhoseLockHasExpiredCannotReleaseOrExtendTheNextOne() throws InterruptedException {
-        SimpleLock first = provider.lock(lasting(Duration.ZERO, Duration.ZERO)).orElseThrow();
+        provider.lock(lasting(Duration.ZERO, Duration.ZERO));
         Fixtures.waitUntil(() -> !table.exists(name));
-        SimpleLock second = provider.lock(lasting(Duration.ofMillis(1), Duration.ZERO)).orElseThrow();
-        Fixtures.waitUntil(() -> lock().isPresent());
+        SimpleLock first = lock().orElseThrow();
+        expireLock();
+        SimpleLock second = lock().orElseThrow();
+        expireLock();
+        assertThat(lock()).isPresent();
         first.unlock();
         assertThat(second.extend(Duration.ofDays(2), Duration.ZERO)).isEmpty();
         assertThat(timeLeft(table.get(name))).isLessThan(Duration.ofHours(2));
@@ -95,5 +107,37 @@ class LockTest {
     void aTableThatIsNotSerialGrantsNoLock() {
         assertThatThrownBy(() -> new AshlarLockProvider(STORE, "cache").lock(lasting(HOUR, Duration.ZERO)))
                 .isInstanceOf(LockException.class).hasMessageContaining("--resolver serial");
+    }
+
+    @Test
+    void aLockThatHasExpiredBeforeItsWriteReturnsIsNotGranted() {
+        AtomicReference<Runnable> afterNextRequest = new AtomicReference<>();
+        try (Store store = Fixtures.connectWithHook(afterNextRequest)) {
+            assertThat(store.table("locks").isSerial()).isTrue(); // The next request is then the write.
+            afterNextRequest.set(() -> new CompletableFuture<>().completeOnTimeout("", 1100, TimeUnit.MILLISECONDS).join());
+            assertThat(new AshlarLockProvider(store, "locks").lock(lasting(Duration.ofSeconds(1), Duration.ZERO))).isEmpty();
+        }
+    }
+
+    @Test
+    void anExtensionOutlastsAnOutageThatIsLongerThanTheStoresTimeout() throws IOException {
+        AtomicInteger failedCalls = new AtomicInteger();
+        try (Relay relay = new Relay(NODE);
+                Store store = Ashlar.builder().nodes(relay.address()).addresses(Map.of(NODE, relay.address())).timeout(Duration.ofSeconds(2))
+                        .around((call, tableName) -> (failure, timing) -> {
+                            if (failure.isPresent() && failedCalls.incrementAndGet() == 2) {
+                                relay.dropAllResponses(false);
+                            }
+                        }).connect()) {
+            assertThat(store.table("locks").withTimeout(Duration.ofMinutes(1)).isSerial()).isTrue();
+            SimpleLock lock = new AshlarLockProvider(store, "locks").lock(lasting(HOUR, Duration.ZERO)).orElseThrow();
+            failedCalls.set(0);
+            relay.dropAllResponses(true);
+            SimpleLock extended = lock.extend(Duration.ofDays(2), Duration.ZERO).orElseThrow();
+            assertThat(failedCalls).hasValueGreaterThan(1);
+            assertThat(timeLeft(table.get(name))).isGreaterThan(Duration.ofDays(1));
+            extended.unlock();
+            assertThat(lock()).isPresent();
+        }
     }
 }

@@ -9,11 +9,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
-/** Forwards connections to the test's node, and can drop one response. */
+/** Forwards connections to the test's node, and can drop responses. */
 final class Relay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
     private final AtomicReference<String> wanted = new AtomicReference<>();
     private volatile Runnable afterDrop;
+    private volatile boolean dropsAll;
 
     Relay(String node) throws IOException {
         int port = Integer.parseInt(node.substring(node.indexOf(':') + 1));
@@ -38,6 +39,10 @@ final class Relay implements AutoCloseable {
         wanted.set(text);
     }
 
+    void dropAllResponses(boolean isOn) {
+        dropsAll = isOn;
+    }
+
     private void connect(Socket client, Socket node) {
         AtomicBoolean dropsNext = new AtomicBoolean();
         start(() -> copy(client, node, request -> {
@@ -50,7 +55,7 @@ final class Relay implements AutoCloseable {
             if (isDropped) {
                 afterDrop.run();
             }
-            return !isDropped;
+            return !isDropped && !dropsAll;
         }));
     }
 

@@ -17,10 +17,13 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.ashlar.client.Ashlar;
 import org.ashlar.client.Entry;
 import org.ashlar.client.RejectedException;
+import org.ashlar.client.Store;
 import org.ashlar.client.Table;
 import org.ashlar.spring.AshlarSerializer;
 import org.ashlar.spring.AshlarSessionRepository;
@@ -269,5 +272,47 @@ class SessionTest {
         for (String name : List.of("locks", "latest")) {
             assertThatThrownBy(() -> open(name, null, namespace, JAVA).create(Map.of())).hasMessageContaining("default resolver");
         }
+    }
+
+    @Test
+    void theResolverOfARecreatedTableIsNoticed() {
+        String name = "t" + unique().substring(0, 8);
+        Sessions recreated = open(name, null, namespace, JAVA);
+        for (int round = 0; round < 2; round++) {
+            Fixtures.manageTable("create " + name);
+            assertThat(recreated.attributes(recreated.create(Map.of()))).isEmpty();
+            Fixtures.manageTable("drop " + name + " --yes");
+            Fixtures.manageTable("create " + name + " --resolver last_write_wins");
+            assertThatThrownBy(() -> recreated.create(Map.of())).hasMessageContaining("default resolver");
+            Fixtures.manageTable("drop " + name + " --yes");
+        }
+    }
+
+    @Test
+    void theFirstLookupDependsOnNoOtherKey() {
+        String id = sessions.create(Map.of());
+        AtomicInteger responses = new AtomicInteger();
+        try (Store store = Ashlar.builder().nodes(Fixtures.NODE).timeout(Duration.ofMinutes(1))
+                .onCall(attempt -> responses.addAndGet(attempt.failed() ? 0 : 1)).connect()) {
+            assertThat(new AshlarSessionRepository(store, "sessions", null, namespace, JAVA).findById(id)).isNotNull();
+        }
+        assertThat(responses).hasValue(1);
+    }
+
+    @Test
+    void anAccessExtendsTheSessionBeforeTheRequestSavesIt() {
+        String id = sessions.create(Map.of());
+        age(id);
+        sessions.begin(id);
+        assertThat(timeLeft(stored(id))).isGreaterThan(HOUR);
+    }
+
+    @Test
+    void settingTheValueThatWasLoadedIsNotAChange() {
+        String id = sessions.create(Map.of("language", "en"));
+        Session slow = sessions.begin(id);
+        sessions.request(id, session -> session.setAttribute("language", "fr"));
+        sessions.finish(slow, session -> Map.of("language", "en", "cart", "tea").forEach(session::setAttribute));
+        assertThat(sessions.attributes(id)).isEqualTo(Map.of("language", "fr", "cart", "tea"));
     }
 }
