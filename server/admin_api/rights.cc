@@ -4,6 +4,7 @@
 #include "kit/setting_text.h"
 #include "server/admin_api/confirmation.h"
 #include "server/admin_api/method_kinds.h"
+#include "server/tokens/misplaced_tokens.h"
 #include "server/tokens/token_entry.h"
 #include "setting_facts.h"
 
@@ -16,6 +17,9 @@ Result<port::AdminCall> set_cluster_call(const thrift::SetClusterRequest& asked)
     // Check this before the call reaches the audit log, so that a secret that was sent by mistake is not logged.
     if (const auto tokens = out.settings.find("tokens"); tokens != out.settings.end())
         if (auto good = check_token_edit(tokens->second); !good) return good.error();
+    if (auto good = check_no_tokens(out.settings); !good) return good.error();
+    for (const auto& [table, settings] : out.tables)
+        if (auto good = check_no_tokens(settings); !good) return good.error();
     return port::AdminCall(std::move(out));
 }
 

@@ -83,7 +83,12 @@ void HttpConnection::socket_ready(std::uint32_t events) {
     const std::shared_ptr<HttpConnection> self = shared_from_this();
     stream_.note_events(events);
     if (stage_ == Stage::handling && (events & (EPOLLHUP | EPOLLERR)) != 0) return close(CloseReason::by_peer);
+    close_if_abandoned();
     advance();
+}
+
+void HttpConnection::close_if_abandoned() {
+    if (on_abandoned_ && stream_.has_hung_up()) close(CloseReason::by_peer);
 }
 
 void HttpConnection::advance() {
@@ -116,6 +121,7 @@ void HttpConnection::respond(const HttpResponse& response, bool keeps_open) {
     Bytes text = response_text(response, {server_.date(), request.method() != boost::beast::http::verb::head,
                                           keeps_open, request.version() < 11});
     parser_.reset();
+    on_abandoned_ = nullptr;
     keeps_open_ = keeps_open;
     enter(Stage::reply);
     if (!stream_.queue(std::move(text))) return close(CloseReason::error);
@@ -128,7 +134,7 @@ void HttpConnection::respond(const HttpResponse& response, bool keeps_open) {
 /// Accounts for the part of the response that has not been sent, and moves on if there is none.
 void HttpConnection::continue_response() {
     since_ = server_.now();
-    if (!server_.charge_response(reserved_, stream_.queued_bytes())) return close(CloseReason::buffers_full);
+    server_.charge_response(reserved_, stream_.queued_bytes());
     if (stream_.unsent_bytes() != 0) return;
     if (!keeps_open_) return end();
     is_behind_ = !in_.empty();
@@ -165,6 +171,10 @@ void HttpConnection::close(CloseReason why) {
     boost::system::error_code ignored;
     new_socket_.close(ignored);
     stream_.close();
+    if (on_abandoned_) {
+        std::exchange(on_abandoned_, nullptr)();
+        parser_.reset();  // The handler keeps this object alive, but the body is no longer charged to the budget.
+    }
     server_.charge_response(reserved_, 0);
     server_.closed(*this, why);
 }

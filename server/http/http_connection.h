@@ -69,6 +69,7 @@ private:
     std::optional<HttpResponse> check_certificate();
     bool reserve_body(std::size_t bytes);
     void dispatch();
+    void close_if_abandoned();
 
     void refuse(unsigned status, View message) { respond(server_.error_response(status, message), false); }
     void respond(const HttpResponse& response, bool keeps_open);
@@ -82,6 +83,7 @@ private:
     std::shared_ptr<host::Handshake> handshake_;  ///< Set during the TLS handshake, which then uses new_socket_.
     HttpStream stream_;
     std::optional<Parser> parser_;
+    std::function<void()> on_abandoned_;
     HttpRequest request_;           ///< Views into parser_, from the end of the header until the response.
     std::size_t header_bytes_ = 0;  ///< How much of the header parser_ has consumed.
     Bytes in_;                      ///< Received bytes that have not been parsed. At most a header plus one read.

@@ -39,7 +39,14 @@ View* member_for(const http::fields::value_type& field, HttpRequest& request) {
             return &request.authorization;
         case http::field::user_agent:
             return &request.user_agent;
+        case http::field::content_encoding:
+            return &request.content_encoding;
+        case http::field::if_match:
+            return &request.if_match;
+        case http::field::if_none_match:
+            return &request.if_none_match;
         default:
+            if (boost::beast::iequals(field.name_string(), "Idempotency-Key")) return &request.idempotency_key;
             if (boost::beast::iequals(field.name_string(), "traceparent")) return &request.traceparent;
             return boost::beast::iequals(field.name_string(), "Sec-Fetch-Site") ? &request.fetch_site : nullptr;
     }
@@ -168,6 +175,7 @@ std::optional<HttpResponse> HttpConnection::read_header() {
     request_.query = target->query;
     if (!target->host.empty()) request_.host = target->host;
     request_.user = &user_;
+    request_.on_abandoned = &on_abandoned_;
     return std::nullopt;
 }
 
@@ -212,6 +220,7 @@ void HttpConnection::dispatch() {
     server_.answer(request_, [self = shared_from_this(), keep = parser_->keep_alive()](const HttpResponse& response) {
         if (!self->closed_) self->respond(response, keep && !response.is_last);
     });
+    close_if_abandoned();
 }
 
 }  // namespace ashlar::server

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 
 #include "ashlar/types.h"
@@ -31,6 +32,13 @@ struct HttpRequest {
     const port::User* user = nullptr;  ///< Always set by HttpServer.
     View traceparent{};
     View user_agent{};
+    View content_encoding{};
+    View if_match{};
+    View if_none_match{};
+    View idempotency_key{};
+    /// A handler that waits for long may store a function here. If the client then closes the connection or its sending
+    /// side before the response, the request is dropped and the function is called. Always set by HttpServer.
+    std::function<void()>* on_abandoned = nullptr;
     bool is_get = false;  ///< True for HEAD too.
     Duration unread{0};   ///< How long the request waited in its socket because the event loop was stalled.
 };

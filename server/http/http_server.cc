@@ -17,7 +17,7 @@ namespace {
 
 constexpr Duration tick_each = milliseconds(250);
 constexpr Duration admit_retry = milliseconds(10);
-/// Bodies and responses up to this size are served even if the buffer budget is used up.
+/// Bodies up to this size are accepted even if the buffer budget is used up.
 constexpr std::size_t always_affordable_bytes = 16 * 1024;
 
 }  // namespace
@@ -118,12 +118,11 @@ bool HttpServer::charge_body(std::size_t& charged, std::size_t bytes) {
     return true;
 }
 
-bool HttpServer::charge_response(std::size_t& charged, std::size_t bytes) {
-    if (!gate_) return true;
+void HttpServer::charge_response(std::size_t& charged, std::size_t bytes) {
+    if (!gate_) return;
     charged_ = charged_ - charged + bytes;
     gate_->buffers.used = gate_->buffers.used - charged + bytes;
     charged = bytes;
-    return bytes <= always_affordable_bytes || !gate_->buffers.met();
 }
 
 void HttpServer::accept() {

@@ -117,10 +117,11 @@ public:
     Instant now() { return reactor_.now().steady; }
     /// Returns the current time in the form of the Date header.
     View date();
-    /// These two change a connection's share of the buffer budget from `charged` to `bytes`, and return false if the
-    /// budget is too small for that. A body that does not fit is not charged.
+    /// These two change a connection's share of the buffer budget from `charged` to `bytes`. A body that does not fit
+    /// is not charged, and the result is false. A response is always charged, so its handler must check the budget
+    /// first.
     bool charge_body(std::size_t& charged, std::size_t bytes);
-    bool charge_response(std::size_t& charged, std::size_t bytes);
+    void charge_response(std::size_t& charged, std::size_t bytes);
     void advance_at_turn_end(std::shared_ptr<HttpConnection> connection);
     /// Moves a connection to the end of the list for its new stage.
     void relist(HttpConnection& connection, bool was_idle);

@@ -39,6 +39,8 @@ public:
     bool may_have_input() const { return may_have_input_; }
     /// Whether the client has closed its sending side and everything has been read. It may still await a response.
     bool has_input_ended() const { return has_input_ended_; }
+    /// Whether the client has closed its sending side, although some of its input may be unread.
+    bool has_hung_up() const { return has_hung_up_ || has_input_ended_; }
     /// Reads the socket once and appends the plaintext to `to`. Returns false if the connection has failed.
     bool read(Bytes& to);
     /// Like read(), but drops the bytes.

@@ -3,10 +3,12 @@
 #include <strings.h>
 
 #include "features/feed/refused_waits.h"
+#include "host/api/listener.h"
 #include "kit/text.h"
 #include "node/interfaces.h"
-#include "server/http_api/api_response.h"
 #include "server/http_api/openapi.h"
+#include "server/http_api/response_size.h"
+#include "server/tokens/misplaced_tokens.h"
 
 namespace ashlar::server {
 namespace {
@@ -16,6 +18,11 @@ constexpr View openapi_path = "/v1/openapi.json";
 constexpr std::size_t api_header_bytes = 16'384;
 constexpr std::size_t user_agent_bytes_max = 64;
 constexpr Duration last_responses_patience = seconds(5);
+/// Batches and pages are kept to this size, unless a single entry is larger.
+constexpr std::size_t batch_response_bytes = 16 << 20;
+/// Responses up to this size are sent even if the buffer budget is used up.
+constexpr std::size_t small_response_bytes = 16 << 10;
+constexpr View catching_up = "this node is still checking that its list of tokens is up to date";
 
 HttpLimits api_limits(const host::Config& config) {
     const host::ListenerLimits limits = host::client_limits(config);
@@ -44,6 +51,24 @@ HttpResponse wrong_method(View allowed) {
     return out;
 }
 
+/// Returns why the request's header is rejected, or an empty view. Ignoring any of these could change a write's
+/// meaning.
+View unsupported_part(const HttpRequest& request) {
+    if (!request.query.empty()) return "a call has no query parameters: put all fields into its JSON body";
+    if (!request.if_match.empty()) return "the header If-Match is not supported: use the field context";
+    if (!request.if_none_match.empty()) return "the header If-None-Match is not supported: use the field if_absent";
+    if (!request.idempotency_key.empty())
+        return "the header Idempotency-Key is not supported: use the field request_id";
+    if (!request.content_encoding.empty() && request.content_encoding != "identity")
+        return "the header Content-Encoding is not supported: send the body uncompressed";
+    return {};
+}
+
+View without_byte_order_mark(View body) {
+    constexpr View mark = "\xEF\xBB\xBF";
+    return body.substr(body.starts_with(mark) ? mark.size() : 0);
+}
+
 port::Failure failure_before_node(Error error) {
     port::Failure out;
     if (error.code == Code::overloaded) out.retry_after = milliseconds(100);
@@ -55,7 +80,14 @@ port::Failure failure_before_node(Error error) {
 
 ApiPort::ApiPort(const NodeInfo& node, host::Reactor& reactor, Meter& meter, host::PortSecurity& security,
                  host::PendingCalls& calls, host::EventSink& sink, host::BufferBudget& buffers)
-    : node_(node), meter_(meter), pending_(calls), sink_(sink), calls_(calls, sink) {
+    : node_(node),
+      reactor_(reactor),
+      buffers_(buffers),
+      meter_(meter),
+      pending_(calls),
+      sink_(sink),
+      metadata_(node, reactor),
+      calls_(calls, sink) {
     if (!node.setup.api) return;
     server_.emplace(
         reactor, meter, [this](View path) { return open_page(path); }, HttpLimits{}, &security, "api");
@@ -81,6 +113,7 @@ Result<void> ApiPort::serve(std::function<bool()> stopping) {
     if (!server_) return {};
     stopping_ = std::move(stopping);
     pages_.emplace(node_, pending_.requests(), stopping_);
+    metadata_.start();
     return server_->serve();
 }
 
@@ -109,33 +142,55 @@ std::optional<HttpResponse> ApiPort::admit(const HttpRequest& request, port::Use
                                             openapi_path, " describes the calls"));
     if (!request.is_post) return wrong_method("POST");
     const Now& now = sink_.now();
-    if (auto valid = node_.tokens->authenticate(now, bearer_token(request.authorization), user); !valid) {
+    if (auto valid = authenticate(bearer_token(request.authorization), user); !valid) {
         const Error& error = valid.error();
         pending_.requests().answered(node_call_of(route->call), Level::table_default, host::result_of(error.code),
                                      now.steady);
         return error.code == Code::not_authorized ? api_rejection(401, error.detail)
                                                   : api_failure(failure_before_node(error));
     }
-    // A parameter that was ignored, such as ?if_absent=true, could change the meaning of a write.
-    if (!request.query.empty())
-        return api_rejection(400, "a call has no query parameters: put all fields into its JSON body");
-    if (const View agent = request.user_agent.substr(0, user_agent_bytes_max); agent != user.library) {
-        user.library = agent;
-        user.client_number = 0;
+    if (const View why = unsupported_part(request); !why.empty()) return api_rejection(400, why);
+    // The node would quote the name in its audit log.
+    if (contains_token(route->table))
+        return api_failure(failure_before_node(fail(Code::not_found, "the path has a token in place of a table name")));
+    if (request.user_agent != user.library) {
+        const std::string agent = redact_tokens(request.user_agent).substr(0, user_agent_bytes_max);
+        if (std::exchange(user.library, agent) != agent) user.client_number = 0;
     }
     return std::nullopt;
 }
 
-HttpResponse ApiPort::open_page(View path) {
-    return path == openapi_path ? HttpResponse{200, std::string(openapi_json), json_content_type} : pages_->page(path);
+Result<void> ApiPort::authenticate(View secret, port::User& user) {
+    // The authenticator has better errors for a missing token, and for a node that has not joined a cluster.
+    if (metadata_.is_catching_up() && !secret.empty() && node_.node->guard().agreed().epoch().value != 0)
+        return fail(Code::unavailable, kit::text(catching_up, ": try again, or use another node"));
+    Result<void> valid = node_.tokens->authenticate(sink_.now(), secret, user);
+    if (!valid && metadata_.knows_newer_epoch() && node_.tokens->is_unknown(secret))
+        return fail(Code::unavailable,
+                    "this node does not know the token, but has yet to receive a recent change to the cluster: try "
+                    "again, or use another node");
+    return valid;
 }
 
-void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, const HttpServer::Answer& answer) {
+HttpResponse ApiPort::open_page(View path) {
+    if (path == openapi_path) return {200, std::string(openapi_json), json_content_type};
+    HttpResponse page = pages_->page(path);
+    if (page.status == 200 && metadata_.is_catching_up()) return {503, kit::text("not ready: ", catching_up, "\n")};
+    return page;
+}
+
+void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, const HttpServer::Answer& answer,
+                         std::uint32_t page_limit) {
     const Instant now = sink_.now().steady;
+    if (!node_.tokens->is_still_valid(sink_.now(), *request.user)) {
+        pending_.requests().answered(node_call_of(route.call), Level::table_default,
+                                     host::result_of(Code::not_authorized), now);
+        return answer(api_rejection(401, "the token expired or was revoked while the request was arriving"));
+    }
     ApiRequest decoded;
     port::Request& asked = decoded.node_request;
     decoded.options.traceparent = request.traceparent;
-    Result<void> verdict = decode_api_request(route, request.body, batch_items_, decoded);
+    Result<void> verdict = decode_api_request(route, without_byte_order_mark(request.body), batch_items_, decoded);
     if (verdict) verdict = host::apply_options(decoded.options, deadlines_, now, asked);
     const bool waits = decoded.following.wait.us != 0;
     if (verdict && waits) verdict = add_waiter(request.user->address);
@@ -145,27 +200,85 @@ void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, cons
     }
     asked.user = request.user;
     asked.unread = request.unread;
-    // `answer` keeps the connection alive, which owns the user.
-    calls_.ask(asked, [this, answer, waits, user = request.user, kept = api_asked_of(asked), call = asked.call,
-                       level = asked.consistency.level,
-                       began = Instant{now.us - asked.unread.us}](const NodeCalls::Told& told) {
-        if (waits) remove_waiter(user->address);
-        HttpResponse response;
-        host::RequestResult result = host::result_of(Code::not_authorized);
-        if (const auto* failure = std::get_if<const port::Failure*>(&told)) {
-            response = api_failure(**failure, kept);
-            result = host::result_of((*failure)->error.code);
-        } else if (waits && !is_still_valid(*user)) {
-            response = api_rejection(401, "the token expired or was revoked while the call was waiting");
-        } else {
-            const port::Reply& reply = *std::get<const port::Reply*>(told);
-            response = api_reply(reply, kept);
-            result = host::result_of_all(reply);
+    if (page_limit != 0) asked.limit = page_limit;
+    OpenCall open{route,
+                  &request,
+                  answer,
+                  api_asked_of(asked),
+                  asked.call,
+                  asked.consistency.level,
+                  Instant{now.us - asked.unread.us},
+                  page_limit,
+                  waits ? std::make_shared<Waiter>() : nullptr};
+    if (waits)
+        *request.on_abandoned = [this, waiter = open.waiter, user = request.user] {
+            waiter->is_abandoned = true;
+            remove_waiter(*waiter, user->address);
+        };
+    calls_.ask(asked, [this, open = std::move(open)](const NodeCalls::Told& told) { finish_call(open, told); });
+}
+
+void ApiPort::finish_call(const OpenCall& open, const NodeCalls::Told& told) {
+    const port::User& user = *open.request->user;
+    if (open.waiter) {
+        if (open.waiter->is_abandoned) return;
+        remove_waiter(*open.waiter, user.address);
+    }
+    if (const auto* failure = std::get_if<const port::Failure*>(&told))
+        return respond(open, api_failure(**failure, open.asked), host::result_of((*failure)->error.code));
+    if (open.waiter && !node_.tokens->is_still_valid(sink_.now(), user))
+        return respond(open, api_rejection(401, "the token expired or was revoked while the call was waiting"),
+                       host::result_of(Code::not_authorized));
+    send_reply(open, *std::get<const port::Reply*>(told));
+}
+
+std::size_t ApiPort::response_bytes_max() const {
+    return std::min(batch_response_bytes, buffers_.limit / 2);
+}
+
+/// Checks the size of a read's response before encoding it, because a response that has begun is never cut off.
+void ApiPort::send_reply(const OpenCall& open, const port::Reply& reply) {
+    port::Reply sent = reply;
+    std::size_t bytes = encoded_bytes(sent);
+    port::Failure left_out;
+    std::vector<port::ReplyItem> items;
+    const bool is_page = open.call == port::Call::scan || open.call == port::Call::changes;
+    if (bytes > response_bytes_max()) {
+        if (is_page && ask_for_shorter_page(open, reply)) return;
+        if (open.call == port::Call::multi_get) {
+            left_out.error = fail(Code::overloaded, "the response is too large: request fewer keys at once");
+            items = fit_batch(reply.items, response_bytes_max(), left_out);
+            sent.items = items;
+            bytes = encoded_bytes(sent);
         }
-        pending_.requests().answered(call, level, result, began);
-        response.is_last = stopping_();
-        answer(response);
+    }
+    // An entry that is larger than half of the budget is sent if that half is free, so that it remains readable.
+    const bool fits =
+        bytes <= small_response_bytes || buffers_.used + std::min(bytes, buffers_.limit / 2) <= buffers_.limit;
+    if (fits || !(is_page || open.call == port::Call::get || open.call == port::Call::multi_get))
+        return respond(open, api_reply(sent, open.asked, bytes), host::result_of_all(sent));
+    const Error error = fail(Code::overloaded, kit::text("the node has no memory for a response of ", bytes,
+                                                         " bytes at the moment (limits.buffer_bytes): try again"));
+    respond(open, api_failure(failure_before_node(error)), host::result_of(error.code));
+}
+
+/// Repeats the call with a lower limit, because only the node can say where a shorter page ends. The limit is at least
+/// halved each time. Returns false if the page cannot be shorter.
+bool ApiPort::ask_for_shorter_page(const OpenCall& open, const port::Reply& reply) {
+    if (reply.items.size() <= 1 || open.page_limit == 1) return false;
+    std::size_t limit = count_fitting_entries(reply.items, response_bytes_max());
+    if (open.page_limit != 0) limit = std::min<std::size_t>(limit, open.page_limit / 2);
+    reactor_.post([this, open, limit] {
+        if (open.waiter && open.waiter->is_abandoned) return;
+        serve_call(open.route, *open.request, open.answer, static_cast<std::uint32_t>(std::max<std::size_t>(limit, 1)));
     });
+    return true;
+}
+
+void ApiPort::respond(const OpenCall& open, HttpResponse response, host::RequestResult result) {
+    pending_.requests().answered(open.call, open.level, result, open.began);
+    response.is_last = stopping_();
+    open.answer(response);
 }
 
 /// A waiting connection is never idle and so cannot be evicted. An eighth of the connections is kept for other calls.
@@ -186,13 +299,10 @@ Result<void> ApiPort::add_waiter(const std::string& address) {
     return {};
 }
 
-void ApiPort::remove_waiter(const std::string& address) {
+void ApiPort::remove_waiter(Waiter& waiter, const std::string& address) {
+    if (!std::exchange(waiter.has_slot, false)) return;
     --waiters_;
     if (--waiters_by_address_[address] == 0) waiters_by_address_.erase(address);
-}
-
-bool ApiPort::is_still_valid(const port::User& user) const {
-    return sink_.now().wall < user.expires && node_.node->guard().allows(user, kit::right::none, nullptr);
 }
 
 }  // namespace ashlar::server

@@ -6,12 +6,15 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "server/console/node_calls.h"
 #include "server/http/http_server.h"
 #include "server/http_api/api_request.h"
+#include "server/http_api/api_response.h"
+#include "server/http_api/metadata_watch.h"
 #include "server/monitoring/node_pages.h"
 
 namespace ashlar::server {
@@ -37,14 +40,41 @@ public:
     std::string ready_text() const { return at_.empty() ? std::string() : " api " + at_; }
 
 private:
+    /// A call that is waiting for changes. The node keeps an abandoned one until its wait ends, within `limits.waits`.
+    struct Waiter {
+        bool has_slot = true;
+        bool is_abandoned = false;
+    };
+    /// A call that the node is working on. `answer` keeps the connection alive, which owns the request and its user.
+    struct OpenCall {
+        ApiRoute route;
+        const HttpRequest* request;
+        HttpServer::Answer answer;
+        ApiAsked asked;
+        port::Call call;
+        Level level;
+        Instant began;
+        std::uint32_t page_limit;
+        std::shared_ptr<Waiter> waiter;
+    };
+
     std::optional<HttpResponse> admit(const HttpRequest& request, port::User& user);
+    Result<void> authenticate(View secret, port::User& user);
     HttpResponse open_page(View path);
-    void serve_call(const ApiRoute& route, const HttpRequest& request, const HttpServer::Answer& answer);
+    /// `page_limit` replaces the request's limit, unless it is 0.
+    void serve_call(const ApiRoute& route, const HttpRequest& request, const HttpServer::Answer& answer,
+                    std::uint32_t page_limit = 0);
+    void finish_call(const OpenCall& open, const NodeCalls::Told& told);
+    void send_reply(const OpenCall& open, const port::Reply& reply);
+    bool ask_for_shorter_page(const OpenCall& open, const port::Reply& reply);
+    void respond(const OpenCall& open, HttpResponse response, host::RequestResult result);
+    std::size_t response_bytes_max() const;
     Result<void> add_waiter(const std::string& address);
-    void remove_waiter(const std::string& address);
-    bool is_still_valid(const port::User& user) const;
+    void remove_waiter(Waiter& waiter, const std::string& address);
 
     const NodeInfo& node_;
+    host::Reactor& reactor_;
+    host::BufferBudget& buffers_;
     Meter& meter_;
     host::PendingCalls& pending_;
     host::EventSink& sink_;
@@ -52,11 +82,12 @@ private:
     std::size_t batch_items_ = 0;
     std::function<bool()> stopping_;
     std::optional<NodePages> pages_;
-    std::optional<HttpServer> server_;
-    NodeCalls calls_;
+    MetadataWatch metadata_;
     /// The calls of `changes` that may be waiting for a write, in total and by address.
     std::size_t waiters_ = 0;
     std::map<std::string, std::size_t> waiters_by_address_;
+    std::optional<HttpServer> server_;  ///< Its destructor removes waiters, so it is declared after them.
+    NodeCalls calls_;
     std::string at_;
 };
 

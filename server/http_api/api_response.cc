@@ -6,6 +6,7 @@
 #include "kit/byte_encoding.h"
 #include "kit/text.h"
 #include "server/http_api/json_text.h"
+#include "server/tokens/misplaced_tokens.h"
 
 namespace ashlar::server {
 namespace {
@@ -105,9 +106,29 @@ ErrorKind kind_of_failure(const port::Failure& failure) {
     return failure.error.code == Code::invalid_request ? ErrorKind{410, "outcome_unknown"} : ErrorKind{504, kind.code};
 }
 
+/// Adapts a failure of the node to the HTTP API. The node has no codes for the two errors that are recognised by text.
+port::Failure reported_failure(port::Failure failure, const ApiAsked& asked) {
+    failure.retry_safe = failure.retry_safe || asked.is_idempotent;
+    std::string& message = failure.error.detail;
+    // The node assumes that any retry may have been applied, but here the key's record shows that another write was.
+    if (failure.error.code == Code::invalid_request &&
+        message.starts_with("this request_id was already used for a different write")) {
+        failure.may_have_landed = false;
+        message.resize(std::min(message.find(';'), message.size()));
+    }
+    if (constexpr View thrift_call = "put_if"; message.ends_with("write the value again with put_if"))
+        message.replace(message.size() - thrift_call.size(), thrift_call.size(), "its context and a new ttl_s");
+    return failure;
+}
+
+/// A CRDT operation counts twice if its retry reaches another node, whatever its request ID.
+bool is_crdt_operation(const port::Item& item) {
+    return item.value.starts_with("\315crdt");
+}
+
 void write_error(ObjectWriter& out, View code, const port::Failure& failure) {
     out.add_text("code", code);
-    out.add_text("message", failure.error.detail);
+    out.add_text("message", redact_tokens(failure.error.detail));
     out.add("retry_safe", failure.retry_safe);
     out.add("may_have_been_applied", failure.may_have_landed);
     if (failure.retry_after.us != 0) out.add("retry_after_ms", (failure.retry_after.us + 999) / 1000);
@@ -172,12 +193,13 @@ void write_listed_key(ObjectWriter& out, const port::ReplyItem& item) {
     out.add_opaque("context", item.context);
 }
 
-void write_batch(ObjectWriter& out, const port::Reply& reply) {
+void write_batch(ObjectWriter& out, const port::Reply& reply, const ApiAsked& asked) {
     out.add_array("items", reply.items, [&](ObjectWriter& object, const port::ReplyItem& item) {
         object.add_bytes("key", item.key);
         if (item.failure != nullptr) {
+            const port::Failure failure = reported_failure(*item.failure, asked);
             ObjectWriter error = object.add_object("error");
-            write_error(error, kind_of_failure(*item.failure).code, *item.failure);
+            write_error(error, kind_of_failure(failure).code, failure);
         } else if (reply.call == port::Call::multi_get) {
             write_contents(object, item);
         } else {
@@ -228,7 +250,7 @@ void write_reply(ObjectWriter& out, const port::Reply& reply, const ApiAsked& as
             return;
         case port::Call::multi_get:
         case port::Call::multi_put:
-            return write_batch(out, reply);
+            return write_batch(out, reply, asked);
         case port::Call::scan:
             out.add_array("entries", reply.items, asked.keys_only ? write_listed_key : write_entry);
             if (reply.has_page) out.add_opaque("page", reply.page);
@@ -244,24 +266,22 @@ void write_reply(ObjectWriter& out, const port::Reply& reply, const ApiAsked& as
 }  // namespace
 
 ApiAsked api_asked_of(const port::Request& request) {
-    const bool is_serial = request.only_serial || request.call == port::Call::increment;
+    const bool has_operation = is_crdt_operation(request.item) || std::ranges::any_of(request.items, is_crdt_operation);
     return {request.call == port::Call::get ? Bytes(request.item.key) : Bytes(), request.keys_only,
-            is_serial && request.repeated};
+            request.repeated && request.call != port::Call::get && !has_operation};
 }
 
-HttpResponse api_reply(const port::Reply& reply, const ApiAsked& asked) {
+HttpResponse api_reply(const port::Reply& reply, const ApiAsked& asked, std::size_t expected_bytes) {
     if (reply.call == port::Call::put_if && !reply.stored)
         return refusal_without_effect(kind_of_code(Code::conflict), "the key already exists, and if_absent is set");
     if (reply.call == port::Call::increment && reply.increment.outcome != wire::IncrementResult::Outcome::applied)
         return refused_increment(reply.increment);
-    const std::size_t expected_bytes = reply.item.values.empty() ? 0 : reply.item.values.front().value.size();
     return json_response(200, expected_bytes, [&](ObjectWriter& object) { write_reply(object, reply, asked); });
 }
 
 HttpResponse api_failure(const port::Failure& failure, const ApiAsked& asked) {
-    port::Failure reported = failure;
-    reported.retry_safe = failure.retry_safe || asked.is_idempotent;
-    return error_response(kind_of_failure(failure), reported);
+    const port::Failure reported = reported_failure(failure, asked);
+    return error_response(kind_of_failure(reported), reported);
 }
 
 HttpResponse api_rejection(unsigned status, View message) {

@@ -13,13 +13,13 @@ inline constexpr const char* json_content_type = "application/json";
 struct ApiAsked {
     Bytes key;  ///< The key of a get.
     bool keys_only = false;
-    /// The request goes to a serial table with a request ID, so that resending it cannot apply it twice.
+    /// The request is a write with a request ID, so that resending it cannot apply it twice.
     bool is_idempotent = false;
 };
 ApiAsked api_asked_of(const port::Request& request);
 
-/// A condition that was not met is an error with status 409.
-HttpResponse api_reply(const port::Reply& reply, const ApiAsked& asked);
+/// A condition that was not met is an error with status 409. `expected_bytes` is the memory to reserve for the body.
+HttpResponse api_reply(const port::Reply& reply, const ApiAsked& asked, std::size_t expected_bytes = 0);
 HttpResponse api_failure(const port::Failure& failure, const ApiAsked& asked = {});
 /// Builds the error for a request that was rejected before it reached the node. The status determines the code.
 HttpResponse api_rejection(unsigned status, View message);

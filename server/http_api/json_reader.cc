@@ -144,7 +144,9 @@ std::int64_t JsonReader::read_integer(View what, std::int64_t least, std::int64_
     const bool is_integer =
         error == std::errc{} && end == number.data() + number.size() && (digits.size() == 1 || digits[0] != '0');
     if (!is_integer || value < least || value > most) {
-        reject_value(what, kit::text("must be an integer from ", least, " to ", most));
+        const bool is_decimal = number.find_first_of(".eE") != View::npos;
+        reject_value(what, kit::text("must be an integer from ", least, " to ", most,
+                                     is_decimal ? ", written without a decimal point or an exponent" : ""));
         return least;
     }
     at_ += number.size();

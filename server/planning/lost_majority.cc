@@ -62,7 +62,7 @@ std::string lost_changes_warning(const ledger::Agreed& state, const member::Memb
         "the cluster continues from epoch ", state.epoch().value, ", in which ",
         last_change_text(state, members.self().wall), ". ",
         reached > state.epoch() ? kit::text("The removed nodes had reached epoch ", reached.value, ". ") : "",
-        "Later changes to tables, permissions and certificate revocations may be lost: check and repeat them");
+        "Later changes to tables, permissions, tokens and certificate revocations may be lost: check and repeat them");
 }
 
 std::string mirrored_tables_warning(const ledger::Agreed& state) {

@@ -73,6 +73,18 @@ Result<void> TokenAuthenticator::authenticate(const Now& now, View secret, port:
     return {};
 }
 
+bool TokenAuthenticator::is_still_valid(const Now& now, const port::User& user) const {
+    const std::string& id = user.certificate.serial;
+    const auto at = std::ranges::lower_bound(entries(), id);
+    return at != entries().end() && at->starts_with(id) && now.wall < user.expires && !is_revoked(user);
+}
+
+bool TokenAuthenticator::is_unknown(View secret) const {
+    if (!is_token_secret(secret)) return false;
+    const std::string hash = hash_of_token(secret);
+    return !find_token(entries(), hash) && !is_revoked(user_of_token({hash, 0, {}}, {}));
+}
+
 bool TokenAuthenticator::is_revoked(const port::User& user) const {
     return !guard_.allows(user, kit::right::none, nullptr);
 }

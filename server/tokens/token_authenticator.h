@@ -32,6 +32,11 @@ public:
     /// request must not be served. The error is not_authorized, or unavailable if the node has not joined a cluster.
     Result<void> authenticate(const Now& now, View secret, port::User& user);
 
+    /// Whether the token with which `user` was authenticated has neither expired nor been revoked since.
+    bool is_still_valid(const Now& now, const port::User& user) const;
+    /// Whether `secret` has the form of a token, but is neither listed nor known to be revoked.
+    bool is_unknown(View secret) const;
+
     /// Returns every token of the cluster, sorted by ID.
     std::vector<TokenUse> uses() const;
 

@@ -116,6 +116,15 @@ class Failures(unittest.TestCase):
     def test_increments_of_one_busy_key_add_up_exactly(self):
         self.count_while_nodes_are_killed(["shared"] * 6, True)
 
+    def test_a_failed_write_with_a_request_id_is_safe_to_retry(self):
+        api = self.enterContext(contextlib.closing(Api(self.cluster.daemons[0].api_port, self.token)))
+        item = {"key": "retried", "value": "v", "context": api.ok("default", "get", key="retried")["context"]}
+        self.cluster.pause(1)
+        self.cluster.pause(2)
+        for table, call, fields in ("default", "put", item), ("default", "put_many", {"items": [item]}), ("counters", "remove", {"key": "r"}):
+            body = api.call(table, call, {**fields, "request_id": new_request_id(), "timeout_ms": 200}).body
+            self.assertTrue((body["items"][0]["error"] if "items" in body else body)["retry_safe"], body)
+
     def test_the_status_says_whether_a_failed_write_may_have_been_applied(self):
         api = self.enterContext(contextlib.closing(Api(self.cluster.daemons[0].api_port, self.token)))
 

@@ -6,7 +6,7 @@ import signal
 import socket
 
 from harness import PATIENCE_S, wait_until
-from http_api import ApiNode, read_response, request_head, succeed
+from http_api import ApiNode, new_request_id, read_response, request_head, succeed
 from monitoring import ask, metrics
 
 MIB = 1 << 20
@@ -74,6 +74,27 @@ class BadInput(ApiNode):
             with self.subTest(head[-60:]):
                 self.assert_refused(self.exchange(head), status, code)
 
+    def test_a_header_that_would_change_the_meaning_of_a_write_is_rejected(self):
+        for header, advice in (("If-Match", "field context"), ("If-None-Match", "field if_absent"), ("Idempotency-Key", "field request_id"),
+                               ("Content-Encoding", "uncompressed")):
+            self.assert_refused(self.api.call("default", "put", {"key": "header", "value": "v"}, {header: "x"}), 400, "invalid_request", advice)
+        self.assertFalse(self.api.ok("default", "get", key="header")["exists"])
+
+    def test_a_byte_order_mark_is_skipped(self):
+        self.assertEqual(self.api.call("default", "get", b'\xef\xbb\xbf{"key":"k"}').status, 200)
+
+    def test_errors_say_what_to_send_instead(self):
+        self.assert_refused(self.api.call("counters", "increment", {"key": "n", "amount": 1.0}), 400, "invalid_request", "without a decimal point")
+        self.assertIn("its context and a new ttl_s", self.api.call("counters", "get", {"key": "n", "touch_s": 5}).body["message"])
+
+    def test_a_request_id_cannot_be_reused_for_a_different_write(self):
+        write = {"key": "reused", "request_id": new_request_id()}
+        self.api.ok("counters", "increment", **write)
+        response = self.api.call("counters", "increment", {**write, "amount": 2})
+        self.assert_refused(response, 400, "invalid_request", "a different write")
+        self.assertNotIn("may still", response.body["message"])
+        self.assertEqual(self.api.ok("counters", "get", key="reused")["value"], "1")
+
     def test_a_client_that_sends_all_of_an_oversized_body_can_read_the_error(self):
         self.assert_refused(self.api.call("default", "put", b" " * (20 * MIB)), 413, "too_large", str(MIB))
 
@@ -123,7 +144,9 @@ class SlowClients(LargeResponses):
             connection.sendall(sent)
         self.api.ok("default", "get", key="slow")
         for connection in connections:
-            self.assert_refused(read_response(connection), 408, "too_slow", "2000 ms")
+            response = read_response(connection)
+            self.assert_refused(response, 408, "too_slow", "2000 ms")
+            self.assertTrue(response.body["retry_safe"])
         self.assertFalse(self.api.ok("default", "get", key="slow")["exists"])
 
     def test_a_client_that_does_not_read_its_response_is_disconnected(self):
@@ -157,6 +180,18 @@ class ConnectionLimits(ApiNode):
 
         wait_until("the idle connection to be evicted", is_admitted)
         self.assertEqual(busy[0].recv(1), b"")
+
+    def test_a_follower_that_closes_its_connection_frees_its_place(self):
+        succeed(self.cli, "table", "create", "abandoned", "--changes", "1h")
+        position = self.api.ok("abandoned", "changes", from_now=True)["position"]
+        for _ in range(10):
+            follower = self.client(self.token)
+            follower.send("abandoned", "changes", {"position": position, "wait_ms": 30_000})
+            follower.connection.sock.shutdown(socket.SHUT_WR)
+            self.assertEqual(follower.connection.sock.recv(1), b"")
+        self.api.ok("abandoned", "changes", position=position, wait_ms=1)
+        self.api.ok("abandoned", "put", key="k", value="v")
+        self.assertEqual(self.api.ok("abandoned", "changes", position=position, wait_ms=30_000)["changes"][0]["key"], "k")
 
     def test_waiting_followers_leave_room_for_other_calls(self):
         succeed(self.cli, "table", "create", "followed", "--changes", "1h")

@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import time
 import unittest
 
@@ -16,7 +17,8 @@ from cases_rights import WithUsers
 from client import Operator, StoreError, admin
 from cluster import QUICK, Cluster
 from harness import PATIENCE_S, Cli, Workspace, plugin_directory, wait_until
-from monitoring import metrics
+from http_api import Api, read_response, request_head
+from monitoring import ask, metrics
 
 DAY_S = 86400
 API = {"listen__api": "127.0.0.1:0"}
@@ -167,6 +169,44 @@ class OneNode(WithTokens):
         self.assertEqual(self.listed(daemon), {id_of(token): ("shop", "valid")})
         self.assert_stored_nowhere(token[:-1])
 
+    def test_a_token_in_place_of_a_name_is_neither_stored_nor_quoted(self):
+        daemon = self.node()
+        token, no_ca = self.create(daemon, "shop"), self.workspace.file("no-ca")
+        self.run_cli(daemon, "cluster", "grant", "placeholder", "read")
+        rights = Cli(daemon)("acl", "--json").stdout.decode().replace("placeholder", token)
+        for words in (["table", "grant", "default", token, "read"], ["cluster", "grant", token, "read"],
+                      ["acl", "--apply", self.workspace.file("acl.json", rights)], ["cert", "revoke", "--name", token, "--dir", no_ca],
+                      ["cert", "revoke", "--serial", token, "--dir", no_ca], ["token", token], ["token", "list", token.upper()],
+                      ["token", "create", "shop", "--days", token, "--json"]):
+            with self.subTest(words[:2]):
+                done = Cli(daemon)(*words)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertNotIn(token[7:27], (done.stdout + done.stderr).decode().lower())
+        os.remove(self.workspace.file("acl.json"))
+        self.run_cli(daemon, "table", "create", "slow", "--slow-ms", "1")
+        with contextlib.closing(Api(daemon.api_port, token)) as api:
+            for table, body, status in (token, {"key": "k"}, 404), ("default", {token: 1}, 400):
+                response = api.call(table, "get", body)
+                self.assertEqual(response.status, status)
+                self.assertNotIn(token[7:27], response.body["message"])
+
+            def slow_log():
+                api.call("slow", "put_many", {"items": [{"key": str(n), "value": "x" * 900} for n in range(500)]}, {"User-Agent": "app " + token})
+                return "app ashlar_" in (text := self.run_cli(daemon, "slow", "--json")) and text
+
+            self.assertNotIn(token[7:27], wait_until("a slow request", slow_log))
+        self.assert_stored_nowhere(token[:27])
+
+    def test_a_token_that_is_revoked_between_header_and_body_is_rejected(self):
+        daemon = self.node()
+        token, body = self.create(daemon, "shop"), b'{"key":"late","value":"v"}'
+        with socket.create_connection(("127.0.0.1", daemon.api_port), PATIENCE_S) as connection:
+            connection.sendall(request_head(token, "Content-Length: %d" % len(body), "Expect: 100-continue"))
+            self.assertIn(b"100 Continue", connection.recv(100))
+            self.assertNotIn("security.mode", self.run_cli(daemon, "token", "revoke", id_of(token)))
+            connection.sendall(body)
+            self.assertEqual(read_response(connection).status, 401)
+
     def test_a_token_expires_on_an_open_connection_and_the_status_warns_until_it_is_replaced(self):
         daemon = self.node()
         self.create(daemon, "shop", "--days", "10")
@@ -262,13 +302,29 @@ class SeveralNodes(WithTokens):
         cluster.kill(2)
         output = self.run_cli(cluster.daemons[0], "token", "revoke", id_of(new[0]))
         self.assertIn("n3 has not confirmed: stop each such node, or add serial:%s to its security.revoked" % id_of(new[0]), output)
+        latest = self.create(cluster.daemons[0], "latest")
+        restarted = cluster.daemons[2].start()
+
+        def is_ready():
+            ready = ask(restarted.api_port, "/ready")[0] == 200
+            with contextlib.closing(Api(restarted.api_port, new[0])) as revoked, contextlib.closing(Api(restarted.api_port, latest)) as valid:
+                self.assertIn(revoked.call("default", "get", {"key": "k"}).status, [401] if ready else [401, 503])
+                self.assertIn(valid.call("default", "get", {"key": "k"}).status, [200, 503])
+            return ready
+
+        wait_until("n3 to be ready", is_ready)
         cluster.heal()
-        self.assertEqual(status_with(new[0], cluster.daemons[2]), 401)
 
         cluster.kill(1)
         cluster.kill(2)
         output = self.run_cli(cluster.daemons[0], "token", "revoke", id_of(new[1]), "--timeout", "2s", code=4)
         self.assertIn("on each running node, add serial:" + id_of(new[1]), output)
+
+        cluster.kill(0)
+        alone = cluster.daemons[0].start()
+        with contextlib.closing(Api(alone.api_port, latest)) as api:
+            wait_until("a node that is cut off to stop waiting",
+                       lambda: api.call("default", "get", {"key": "k", "consistency": "one"}).status == 200)
 
 
 class Permissions(WithUsers):

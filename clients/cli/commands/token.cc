@@ -160,12 +160,15 @@ Exit run(const TokenRevoke& wanted, Session& session) {
     for (const std::string& id : *ids) by_hand += (by_hand.empty() ? "add serial:" : ",serial:") + id;
     by_hand += " to its security.revoked";
 
-    const auto confirmation = send_token_revocations(session, *edits);
+    auto confirmation = send_token_revocations(session, *edits);
     if (!confirmation) {
         Failure why = confirmation.failure();
         if (why.exit == Exit::few_replicas) why.sentence += ". In the meantime, on each running node, " + by_hand;
         return session.fail(why);
     }
+    // The node's advice to require TLS is meant for certificates. A token is checked in every security mode.
+    std::erase_if(confirmation->notes,
+                  [](const std::string& note) { return note.find("security.mode") != std::string::npos; });
     if (session.json) {
         auto document = json_document();
         document["revoked"] = boost::json::array(ids->begin(), ids->end());

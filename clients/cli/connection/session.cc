@@ -3,11 +3,13 @@
 #include "kit/quoted_name.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "server/tokens/misplaced_tokens.h"
 
 namespace ashlar::cli {
 
 boost::json::object json_failure(const Failure& failure) {
-    boost::json::object error = {{"detail", failure.sentence}, {"exit", static_cast<int>(failure.exit)}};
+    boost::json::object error = {{"detail", server::redact_tokens(failure.sentence)},
+                                 {"exit", static_cast<int>(failure.exit)}};
     if (failure.error_code != 0) {
         error["code"] = failure.error_code;
         error["name"] = error_name(failure.error_code);

@@ -9,6 +9,7 @@
 #include "server/http_api/api_response.h"
 #include "server/http_api/json_text.h"
 #include "server/http_api/openapi.h"
+#include "server/http_api/response_size.h"
 
 namespace ashlar::server {
 namespace {
@@ -172,6 +173,30 @@ TEST(ApiEncoder, TheValueIsTheMostRecentSiblingAndOtherBytesAreBase64) {
               R"({"value_base64":"/w==","written_us":7,"expires_us":9},{"value":"tea","written_us":5}],)"
               R"("context":"AQ=="})"
               "\n");
+}
+
+TEST(ApiEncoder, TheSizeOfAnEntryIsBoundedClosely) {
+    for (const char byte : {'a', '\0', '\n', '"', '\xff'}) {
+        const std::string value(3000, byte);
+        const port::ReplyVersion version{value, WallTime{INT64_MAX}, WallTime{INT64_MAX}, {}};
+        const port::ReplyVersion versions[] = {version, version};
+        port::Reply reply;
+        reply.item.values = versions;
+        reply.item.context = value;
+        const std::size_t actual = api_reply(reply, {}).body.size();
+        EXPECT_GE(encoded_bytes(reply), actual);
+        EXPECT_LE(encoded_bytes(reply), actual + 400);
+    }
+}
+
+TEST(ApiEncoder, ARequestIdMakesAWriteSafeToRetryUnlessItIsACrdtOperation) {
+    port::Request put;
+    put.call = port::Call::put;
+    EXPECT_FALSE(api_asked_of(put).is_idempotent);
+    put.repeated = true;
+    EXPECT_TRUE(api_asked_of(put).is_idempotent);
+    put.item.value = "\315crdt\1";
+    EXPECT_FALSE(api_asked_of(put).is_idempotent);
 }
 
 TEST(ApiEncoder, OnlyTwoStatusesStandForAWriteThatMayHaveBeenApplied) {

@@ -1,0 +1,76 @@
+#include "server/http_api/response_size.h"
+
+#include <algorithm>
+
+#include "server/http_api/json_text.h"
+
+namespace ashlar::server {
+namespace {
+
+/// Upper bounds on the field names, numbers and punctuation of an entry, a version and an error.
+constexpr std::size_t entry_syntax_bytes = 64, version_syntax_bytes = 112, error_syntax_bytes = 160;
+
+std::size_t base64_bytes(View bytes) {
+    return (bytes.size() + 2) / 3 * 4;
+}
+
+/// Returns the size of the string that append_bytes_member() writes, without its quotes.
+std::size_t string_bytes(View bytes) {
+    std::size_t size = bytes.size();
+    for (View rest = bytes;; rest.remove_prefix(1)) {
+        rest.remove_prefix(plain_json_prefix(rest));
+        if (rest.empty()) return size;
+        if (static_cast<unsigned char>(rest[0]) >= 0x80) return base64_bytes(bytes);
+        size += View("\"\\\n\r\t").find(rest[0]) != View::npos ? 1u : 5u;
+    }
+}
+
+std::size_t entry_bytes(const port::ReplyItem& item) {
+    const std::size_t size = entry_syntax_bytes + string_bytes(item.key);
+    if (item.failure != nullptr) return size + error_syntax_bytes + string_bytes(item.failure->error.detail);
+    std::size_t all = 0, largest = 0;
+    for (const port::ReplyVersion& version : item.values) {
+        const std::size_t one = version_syntax_bytes + version.kind.size() + string_bytes(version.value);
+        all += one;
+        largest = std::max(largest, one);
+    }
+    // One of several siblings is repeated as the entry's value.
+    return size + base64_bytes(item.context) + all + (item.values.size() > 1 ? largest : 0);
+}
+
+}  // namespace
+
+std::size_t encoded_bytes(const port::Reply& reply) {
+    std::size_t size = entry_bytes(reply.item);
+    for (const port::ReplyItem& item : reply.items) size += entry_bytes(item);
+    return size;
+}
+
+std::size_t count_fitting_entries(std::span<const port::ReplyItem> entries, std::size_t room) {
+    std::size_t count = 0, used = entry_syntax_bytes;
+    while (count < entries.size() && (used += entry_bytes(entries[count])) <= room) ++count;
+    return count;
+}
+
+std::vector<port::ReplyItem> fit_batch(std::span<const port::ReplyItem> items, std::size_t room,
+                                       const port::Failure& failure) {
+    std::vector<port::ReplyItem> out(items.begin(), items.end());
+    std::size_t used = entry_syntax_bytes;
+    for (port::ReplyItem& item : out) {
+        if (item.failure == nullptr) item.failure = &failure;
+        used += entry_bytes(item);
+    }
+    // The first value is always returned, so that a client that asks again for the rest makes progress.
+    bool is_first = true;
+    for (std::size_t i = 0; i < out.size(); ++i) {
+        if (items[i].failure != nullptr) continue;
+        const std::size_t with_value = used - entry_bytes(out[i]) + entry_bytes(items[i]);
+        if (with_value > room && !is_first) continue;
+        is_first = false;
+        used = with_value;
+        out[i] = items[i];
+    }
+    return out;
+}
+
+}  // namespace ashlar::server

@@ -1,0 +1,52 @@
+// Finds tokens that were pasted in the wrong place, so that they are neither stored nor quoted. The functions are pure.
+#pragma once
+
+#include <strings.h>
+
+#include <algorithm>
+#include <string>
+
+#include "kit/setting_text.h"
+#include "server/tokens/token_entry.h"
+
+namespace ashlar::server {
+
+/// Returns the first run of at least `least` hexadecimal digits after a token's prefix, or an empty view. Case is
+/// ignored, because it hides nothing.
+inline View find_token_digits(View text, std::size_t least) {
+    for (; text.size() >= token_prefix.size() + least; text.remove_prefix(1)) {
+        if (text[token_prefix.size() - 1] != '_' ||
+            ::strncasecmp(text.data(), token_prefix.data(), token_prefix.size()) != 0)
+            continue;
+        const View rest = text.substr(token_prefix.size());
+        const View digits = rest.substr(0, rest.find_first_not_of("0123456789abcdefABCDEF"));
+        if (digits.size() >= least) return digits;
+    }
+    return {};
+}
+
+/// Whether the text contains a token, or most of one. A name that merely ends in a UUID's 32 digits does not count.
+inline bool contains_token(View text) {
+    return !find_token_digits(text, 48).empty();
+}
+
+/// Replaces the digits of each token, even of one that has been cut short. Names of metrics are left alone.
+inline std::string redact_tokens(View text) {
+    std::string out;
+    for (View digits; !(digits = find_token_digits(text, 16)).empty();) {
+        const auto before = static_cast<std::size_t>(digits.data() - text.data());
+        out.append(text.substr(0, before)).append("[redacted]");
+        text.remove_prefix(before + digits.size());
+    }
+    return out.append(text);
+}
+
+/// Rejects settings that contain a token. Call it before they can reach the audit log or the cluster metadata.
+inline Result<void> check_no_tokens(const kit::SettingTexts& settings) {
+    if (std::ranges::none_of(settings, [](const auto& one) { return contains_token(one.second); })) return {};
+    return fail(Code::invalid_request,
+                "a token was given in place of a name. Permissions belong to the token's user, which `ashlar token "
+                "list` shows. To revoke a token, use `ashlar token revoke`");
+}
+
+}  // namespace ashlar::server
