@@ -237,7 +237,10 @@ func (s *sending) await(bad *setback) string {
 	if s.l.left() <= bad.wait {
 		return "the call timed out"
 	}
-	if !bad.throttled { // Rate-limited retries are not charged to the retry budget, or one throttled table would exhaust it.
+	// Passing over a node that cannot be reached adds no load, so it is free until all nodes have been tried. Rate-limited retries are free
+	// too, or one throttled table would exhaust the retry budget.
+	unreached := bad.lost != nil && !bad.lost.sent && !bad.lost.busy && bad.lost.refusal == nil
+	if !bad.throttled && !(unreached && len(s.asked) > 0) {
 		if s.budget.Load() < retryCost {
 			return "retries are suspended because too many calls are failing"
 		}

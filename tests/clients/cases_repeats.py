@@ -5,7 +5,7 @@ These cases cover backoff, the retry budget, deadlines, and failover from a node
 import time
 from typing import Any
 
-from scripted_node import Node, answer, by_key, echo, error, hang, held
+from scripted_node import Node, answer, by_key, echo, error, hang, held, ring
 from trial import TIMEOUT_MS, Trial, case, dead_address, expect
 
 
@@ -51,6 +51,20 @@ def retries_have_a_budget(t: Trial) -> None:
     expect(all(one.get("error") == "unavailable" for one in answers), "a get ended otherwise than `unavailable`")
     # The budget is 1,000 retries. Calls that check it at the same moment may exceed it a little.
     expect(len(t.calls("get")) <= 1400, f"300 calls made {len(t.calls('get'))} tries")
+
+
+@case()
+def unreachable_node_is_passed_over_without_a_budget(t: Trial) -> None:
+    """Calls for an unavailable key exhaust the retry budget. A call for another key must still get past a replica that refuses the
+    connection, because its request has not been sent yet."""
+    node = t.nodes[0]
+    node.does(get=[by_key({"unavailable": error("UNAVAILABLE"), "healthy": answer()})])
+    t.ask("many", calls=[{"do": "get", "key": "unavailable"}] * 300)
+    kept, dead = dead_address()
+    with kept:
+        node.ring, node.epoch = ring([dead, node.address]), 9
+        for _ in range(3):  # The first response makes the library fetch the ring, in which the dead address comes first.
+            t.ask("get", key="healthy")
 
 
 @case()

@@ -197,6 +197,7 @@ class Caller {
       let sent = 0
       let wait = 0
       let throttled = false // whether the node is healthy but overloaded, and has said when to retry
+      let unreached = false // whether the request was not sent, because the node could not be reached
       /** @type {Refusal | undefined} */
       let bad
       try {
@@ -272,6 +273,7 @@ class Caller {
           code = lost ? CODES.UNAVAILABLE : CODES.TIMED_OUT
           tries.push({ node: node.address, why: lost ? why.message : sent ? 'no response yet' : pool.busy })
           unsure ||= write && (lost ? why.sent : sent > 0)
+          unreached = lost && !why.sent
           if (this.options.onCall) this.#reportAttempt(request, node, tries.length, began, code, sent)
           const silent = performance.now() - began > 0.9 * openingMs
           // A long poll that the application has cancelled does not count as a failure of the node.
@@ -329,6 +331,7 @@ class Caller {
       // ones.
       if (!unsure && settles()) id = newId()
       if (throttled) continue // Rate-limited retries are not charged to the retry budget, or one throttled table would exhaust it.
+      if (unreached && !everybody) continue // Passing over such a node adds no load, so it is free until all nodes have been tried.
       if (this.#budget < 1) throw fail('retries are suspended because too many calls are failing')
       this.#budget -= 1
     }

@@ -225,13 +225,14 @@ class Core(Nodes):
             else:
                 raise self.failure(TOO_LATE, 0, request.landed, tries)
             request.opening = self.opening(node) if self.far else NEVER
-            wait, code, sentence, unanswered = 0.0, 0, "", False
+            wait, code, sentence, unanswered, unreached = 0.0, 0, "", False, False
             good: Optional[Fields]
             bad: Optional[Fields]
             try:
                 good, bad = yield request
             except Lost as lost:
                 bad, sentence, unanswered = lost.failure, str(lost), True
+                unreached = not (lost.sent or lost.busy or bad)
                 good, code = None, bad[api.STORE_ERROR_ERROR_CODE] if bad else -1
                 if request.kind and lost.sent:
                     request.landed = request.landed or node
@@ -286,7 +287,9 @@ class Core(Nodes):
             if left > TAIL:
                 wait = min(wait, left - TAIL)  # Leave time for one more attempt.
             wait = max(retry_after, wait)
-            why = self.reason_to_stop(code, left - wait, request, key) or ("" if limited else self.spend_retry())
+            # Passing over a node that cannot be reached adds no load, so it is free until all nodes have been tried.
+            is_free = limited or unreached and turn % len(walk) > 0
+            why = self.reason_to_stop(code, left - wait, request, key) or ("" if is_free else self.spend_retry())
             if why:
                 # The client may neither read nor write this table. Forget the denied read, so that writes read the causal context again
                 # once the permissions have been granted.

@@ -74,6 +74,11 @@ final class AttemptFailure extends Exception {
         return kind == Kind.BROKEN || kind == Kind.SILENT;
     }
 
+    /** Whether the node could not be reached, so that the request was not sent. */
+    boolean isUnreached() {
+        return isUnanswered() && !mayBeApplied;
+    }
+
     /** Whether the node is healthy but overloaded, and has said when to retry. */
     boolean isThrottled() {
         return kind == Kind.REFUSED && code() == ErrorCode.OVERLOADED && retryAfter() > 0;

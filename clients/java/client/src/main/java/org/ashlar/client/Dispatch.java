@@ -193,7 +193,10 @@ final class Dispatch {
         blame(node, failure);
         String reason = reasonToStop(failure);
         if (reason == null) {
-            reason = pause(planNextAttempt(node, failure), failure.isThrottled());
+            long wait = planNextAttempt(node, failure);
+            // Passing over a node that cannot be reached adds no load, so it is free until all nodes have been tried. Throttled retries are
+            // free too, or one table at its rate limit would exhaust the budget.
+            reason = pause(wait, failure.isThrottled() || failure.isUnreached() && !tried.isEmpty());
         }
         if (reason != null) {
             throw finalFailure(reason, failure.code());
@@ -255,10 +258,10 @@ final class Dispatch {
     }
 
     /** Pauses before the next attempt and returns null, or returns the reason why there can be none. */
-    private String pause(long wait, boolean isThrottled) {
+    private String pause(long wait, boolean isFree) {
         if (deadline.remaining() <= wait) {
             return TIMED_OUT;
-        } else if (!isThrottled && !client.chargeRetry()) { // Otherwise one table at its rate limit would exhaust the budget.
+        } else if (!isFree && !client.chargeRetry()) {
             return "retries are suspended because too many calls are failing";
         } else if (!client.background.pause(wait)) {
             return client.background.abortReason();
