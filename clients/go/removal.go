@@ -92,7 +92,7 @@ func (r *removal) keys(ctx context.Context, keys []string) {
 	r.each(len(keys), func(at int) (bool, error) {
 		one, isRead := read[keys[at]]
 		if !isRead {
-			return r.table.removeNow(ctx, keys[at])
+			return r.table.removeNow(ctx, keys[at], true)
 		} else if len(one.versions) == 0 {
 			return false, nil
 		}

@@ -2,13 +2,14 @@ package ashlar
 
 import "context"
 
-// Remove removes the key's current value, and reports whether there was one.
+// Remove removes the key's current value, and reports whether there was one. The remove is sent even if the key seems to be missing,
+// because a node whose clock is fast reports a live value as expired.
 func (t *Table[T]) Remove(ctx context.Context, key string) (was bool, err error) {
 	defer t.caller.begin(&ctx, "Remove", t.name).end(&err)
-	return t.removeNow(ctx, key)
+	return t.removeNow(ctx, key, false)
 }
 
-func (t *Table[T]) removeNow(ctx context.Context, key string) (bool, error) {
+func (t *Table[T]) removeNow(ctx context.Context, key string, skipsMissing bool) (bool, error) {
 	l, err := t.caller.limit(ctx)
 	if err != nil {
 		return false, err
@@ -18,11 +19,12 @@ func (t *Table[T]) removeNow(ctx context.Context, key string) (bool, error) {
 		out, err := t.overwrite(l, t.request("remove", key, removeRequestOptions, nil))
 		return out.yes, err
 	}
-	if err != nil || len(before.versions) == 0 {
+	exists := len(before.versions) > 0
+	if err != nil || !exists && (skipsMissing || len(before.context) == 0) {
 		return false, err
 	}
 	_, was, err := t.remove(l, key, before.context)
-	return was, err
+	return was && exists, err
 }
 
 // RemoveEntry removes the version that the entry was read from. In a serial table it returns false if the key has changed since.

@@ -21,6 +21,8 @@ const { connect } = require('./lib/store.js')
 const DAY_MS = 86_400_000
 /** How much longer than the session its end marker lives, so that it also outlasts the write of a request that is in progress. */
 const MARGIN_MS = 120_000
+/** The lifetime of the end marker for a session that seems to be missing, and whose own lifetime is therefore unknown. */
+const BLIND_MARKER_MS = DAY_MS
 /** A session with a shorter lifetime stores its exact expiry time and is rewritten by each request, because TTL seconds are too coarse. */
 const EXACT_BELOW_MS = 4000
 /** The tolerance when comparing originalMaxAge, which drifts because express-session recomputes it from the clock at each request. */
@@ -132,6 +134,23 @@ function sessionStore(session, options = {}) {
     await read(entry.key).catch(unlessOurs)
   }
 
+  /**
+   * Ends a session even if it seems to be missing. A node whose clock is fast reports a live session as expired, but the context of the
+   * read still covers it, so the marker replaces it.
+   * @param {any} entry
+   * @param {string} [next] the session's new ID
+   */
+  async function end(entry, next) {
+    if (entry.exists) return markEnded(entry, next)
+    entry.value = { life: BLIND_MARKER_MS, ended: true }
+    try {
+      await table.save(entry, { ttl: secondsOf(BLIND_MARKER_MS) })
+    } catch (why) {
+      if (!(why instanceof AshlarError && why.code === CODES.NO_SPACE)) throw why
+      await table.remove(entry.key) // A table at its quota accepts no new key, but that must not prevent a logout.
+    }
+  }
+
   /** @param {any} entry the entry of a live session @returns {number} */
   const untilOf = entry => entry.value.until ?? entry.expires?.getTime() ?? Infinity
 
@@ -231,7 +250,7 @@ function sessionStore(session, options = {}) {
     const entry = await table.get(id)
     if (predecessor && isLive(entry)) predecessor.stored = snapshot(valuesOf(entry.value)).parts
     else if (predecessor) predecessor.next = entry.value?.next
-    await markEnded(entry, next)
+    await (was ? end(entry, next) : markEnded(entry, next)) // A session that was not loaded has usually never been saved.
     return predecessor ?? predecessors.get(data) // The request may call regenerate() twice before it saves.
   }
 
@@ -289,7 +308,7 @@ function sessionStore(session, options = {}) {
     /** @param {string} id @param {any} data @param {Done} [done] */
     touch(id, data, done) { toCallback(save(id, data, false), done) }
     /** @param {string} id @param {Done} [done] */
-    destroy(id, done) { toCallback(table.get(id).then(markEnded), done) }
+    destroy(id, done) { toCallback(table.get(id).then(end), done) }
     /** @param {Done} done receives an object that maps IDs to sessions */
     all(done) { toCallback(all(), done) }
     /** @param {Done} done */

@@ -290,6 +290,15 @@ def removed_entry_has_no_value(t: Trial) -> None:
 
 
 @case()
+def key_that_seems_missing_is_removed(t: Trial) -> None:
+    """A node whose clock is fast reports a live value as expired, but the context of that read still covers the value."""
+    t.nodes[0].does(get=[answer(values=[], context="covers the value")], remove=[answer(found=False)])
+    expect(t.ask("remove", key="a") is False, "the read found no value, and the call says that there was one")
+    sent = [one.request.get("context") for one in t.calls("remove")]
+    expect(sent == [b"covers the value"], f"the removes had the contexts {sent}")
+
+
+@case()
 def entry_of_another_table(t: Trial) -> None:
     t.ask("get", key="a")
     t.ask("save", key="a", value="new", table="other", fails="rejected")

@@ -16,6 +16,7 @@ import time
 import unittest
 import xml.etree.ElementTree as tree
 
+import shifted_clock
 import spring_build
 from cluster import QUICK, Cluster
 from harness import ASHLAR, PATIENCE_S, Cli, Workspace, clean_environment, wait_until
@@ -30,21 +31,6 @@ MAX_REQUESTS = 2000  # for each thread of a load
 COOKIE = {"name=SHOP": "SHOP=", "secure=true": "; Secure", "same-site=strict": "; SameSite=Strict", "max-age=1h": "; Max-Age=3600",
           "domain=shop.example.com": "; Domain=shop.example.com", "path=/cart": "; Path=/cart", "partitioned=true": "; Partitioned",
           "http-only=true": "; HttpOnly"}
-# This library adds the size of the file CLOCK_FILE in hours, minus two, to the wall clock. A test can thus set it with one system call.
-SHIFTED_CLOCK = """
-#include <stdlib.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
-int clock_gettime(clockid_t clock, struct timespec* now) {
-    struct stat file;
-    int result = syscall(SYS_clock_gettime, clock, now);
-    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE) && stat(getenv("CLOCK_FILE"), &file) == 0)
-        now->tv_sec += (file.st_size - 2) * 3600;
-    return result;
-}
-"""
 
 
 def built(build, boot):
@@ -233,14 +219,12 @@ class StarterRules:
         cls.addClassCleanup(cls.workspace.close)
         cls.node = cls.workspace.daemon().start()
         create_tables(cls.node, {**EXAMPLE_TABLES, "cache": ["--ttl", "24h"], "session-index": ["--group-by", "/"],
-                                 "latest": ["--resolver", "last_write_wins"], "crdt": ["--resolver", "crdt"]})
+                                 "latest": ["--resolver", "last_write_wins"], "crdt": ["--resolver", "crdt"],
+                                 "clocks": ["--resolver", "vector_clock"]})
 
     @classmethod
     def start_node_with_shifted_clock(cls):
-        library = cls.workspace.file("clock.so")
-        subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-o", library, "-"], input=SHIFTED_CLOCK, text=True, check=True)
-        node = cls.workspace.daemon("shifted")
-        node.environment.update(LD_PRELOAD=library, CLOCK_FILE=cls.workspace.file("clock"), ASAN_OPTIONS="quarantine_size_mb=16:verify_asan_link_order=0")
+        node = shifted_clock.daemon(cls.workspace)
         create_tables(node.start(), {"sessions": [], "session-index": [], "cache": []})
         return node
 

@@ -109,7 +109,7 @@ class Removal {
   async #remove(key, entry) {
     const [requests, options] = [this.#requests, this.#options]
     const existed = await requests.limited(options, limit =>
-      entry ? requests.removeRead(key, entry, options, limit) : requests.remove(key, undefined, options, limit))
+      entry ? requests.removeRead(key, entry, options, limit) : requests.remove(key, undefined, options, limit, true))
     if (existed) ++this.count
   }
 }

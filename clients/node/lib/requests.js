@@ -345,11 +345,19 @@ class Requests {
     return found
   }
 
-  /** @param {Buffer} key @param {Entry | undefined} given @param {CallOptions | undefined} options @param {Limit} limit @returns {Promise<boolean>} */
-  async remove(key, given, options, limit) {
+  /**
+   * @param {Buffer} key
+   * @param {Entry | undefined} given
+   * @param {CallOptions | undefined} options
+   * @param {Limit} limit
+   * @returns {Promise<boolean>}
+   */
+  async remove(key, given, options, limit, skipsMissing = Boolean(given)) {
     const entry = given ?? await this.before(key, options, limit)
-    if (entry && !entry.exists) return false
-    return this.removeRead(key, entry, options, limit)
+    if (!entry || entry.exists) return this.removeRead(key, entry, options, limit)
+    // A node whose clock is fast reports a live value as expired, but the context of the read still covers that value.
+    if (!skipsMissing && inside(entry).context?.length) await this.removeRead(key, entry, options, limit)
+    return false
   }
 
   /**

@@ -147,14 +147,15 @@ def put_all(calls: Calls[V], data: Dict[bytes, bytes], encoded_ttl: bytes, limit
     return {**{keys[place][0]: why for place, why in unread.items()}, **{wanted[place][0]: why for place, why in unwritten.items()}}
 
 
-def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[int]:
+def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], consistency: Optional[Consistency],
+                skips_missing: bool = True) -> Steps[int]:
     """Removes the keys one by one, each with the full timeout, and returns how many existed."""
     wanted = list(dict.fromkeys(map(key_bytes, keys)))
     failed: Dict[bytes, AshlarError] = {}
     removed = 0
     for place, key in enumerate(wanted):
         try:
-            removed += yield from calls.remove(key, timeout, consistency)
+            removed += yield from calls.remove(key, timeout, consistency, skips_missing)
         except NotAuthorized as why:  # Permissions apply to the whole table, so the remaining keys would be denied too.
             failed.update(dict.fromkeys(wanted[place:], why))
             break

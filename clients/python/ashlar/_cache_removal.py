@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import List, Sequence
 
 from . import _api as api
-from ._batches import MULTI_PUT, parts
+from ._batches import MULTI_PUT, parts, remove_many
 from ._calls import Calls
 from ._codec import text
 from ._entry import Entry
@@ -75,6 +75,6 @@ def remove_keys(table: Table[bytes], keys: Sequence[str]) -> None:
     except Rejected:  # One invalid key must not keep the others from being removed.
         entries = None
     if entries is None:
-        table.remove_many(keys)
+        table._run(remove_many(table._calls, keys, None, None, skips_missing=False))
     else:
         table._run(Removal(table._calls).remove_many([one for one in entries if one.exists]))

@@ -315,7 +315,8 @@ class Calls(Generic[V]):
             raise KeyTaken("the key already exists, so nothing was written", CONFLICT)
         return entry
 
-    def remove(self, what: Union[Key, Entry[V]], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[bool]:
+    def remove(self, what: Union[Key, Entry[V]], timeout: Optional[float], consistency: Optional[Consistency],
+               skips_missing: bool = False) -> Steps[bool]:
         limits = self.limits(timeout, consistency)
         if isinstance(what, Entry):
             self.check_origin(what)
@@ -324,6 +325,9 @@ class Calls(Generic[V]):
             found = yield from self.to_replace(key_bytes(what), limits)
             if found is None:
                 return (yield from self.remove_unread(key_bytes(what), limits))
+            # A node whose clock is fast reports a live value as expired, but the context of the read still covers that value.
+            if not found.exists and not skips_missing and found._context:
+                yield from self.remove_read(found, limits)
             entry = found
         if not entry._versions:
             return False

@@ -22,11 +22,12 @@ class Tracked(Dict[str, Any]):
 
     found: Optional[Found] = None
     before = ""  # the ID under which the session was found
+    presented: Sequence[str] = ()  # the IDs in the request's cookies
     renewed = cleared = _accessed = False
     _load: Optional[Load] = None
 
-    def track(self, load: Optional[Load]) -> None:
-        self._load = load
+    def track(self, load: Optional[Load], presented: Sequence[str] = ()) -> None:
+        self._load, self.presented = load, presented
         if load:
             dict.__setitem__(self, PLACEHOLDER, None)
 
@@ -105,6 +106,9 @@ def save(sessions: Sessions, session: Tracked, values: Values, life: Life, modif
     if not found or session.cleared:
         if found:
             yield from log_out(sessions, name)
+        elif session.cleared:
+            for presented in sessions.owner.candidates(session.presented):
+                yield from sessions.end_unloaded(presented)
         if not values:
             return Outcome("", {}, ended=bool(found))
         name = sessions.owner.new_name()

@@ -23,8 +23,9 @@ class Successor(NamedTuple):
     is_open: bool  # True if each change of ID on the way to this session was caused by the removal of its last key, and none by a login.
 
 
-def successors(sessions: Sessions, marker: Record) -> Steps[List[Successor]]:
-    """Returns the live sessions to which an ended session has moved. There are several if requests moved it at the same moment."""
+def successors(sessions: Sessions, marker: Record, with_missing: bool = False) -> Steps[List[Successor]]:
+    """Returns the live sessions to which an ended session has moved. There are several if requests moved it at the same moment.
+    `with_missing` adds those that seem to have expired."""
     found, names = [], [(name, bool(marker.get("emptied"))) for name in marker.get("next", ())]
     for _ in range(READS_MAX):
         if not names:
@@ -32,7 +33,7 @@ def successors(sessions: Sessions, marker: Record) -> Steps[List[Successor]]:
         name, is_open = names.pop(0)
         entry = yield from sessions.read(name)
         record = entry.value or {}
-        if is_session(record):
+        if is_session(record) or with_missing and not entry.exists:
             found.append(Successor(entry, record, is_open))
         names += [(one, is_open and bool(record.get("emptied"))) for one in record.get("next", ())]
     return found
@@ -57,6 +58,7 @@ class Request:
         sessions = self.sessions
         old = yield from sessions.read(self.name)
         record = old.value or {}
+        yield from sessions.mark_missing_as_ended(old)
         if is_session(record):
             inherited = current = values_of(record)
         elif emptied:
@@ -104,5 +106,6 @@ class Request:
 def log_out(sessions: Sessions, name: str) -> Steps[None]:
     """Ends a session that the request had loaded, even if another request has moved it since."""
     for record in (yield from sessions.end(name)):
-        for one in (yield from successors(sessions, record)):
+        for one in (yield from successors(sessions, record, with_missing=True)):
+            yield from sessions.mark_missing_as_ended(one.entry)
             yield from sessions.mark_ended(one.entry)

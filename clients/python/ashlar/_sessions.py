@@ -15,10 +15,11 @@ from ._entry import Entry
 from ._rules import Steps
 from ._session_owner import Owner, mark_in
 from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, values_of
-from .errors import INVALID_REQUEST, AshlarError, Rejected
+from .errors import INVALID_REQUEST, NO_SPACE, AshlarError, Rejected
 
 Values = Dict[str, Any]
 MARGIN = 120    # seconds by which an end marker outlives its session, so that it outlasts the write of a request in progress
+BLIND_MARKER_TTL = 86400  # the TTL of the end marker for a session that seems to be missing, and whose lifetime is therefore unknown
 NAME_MAX = 250  # the longest session ID that is looked up, in characters
 ADOPTED = "owner of "  # the prefix of the key that records which application has adopted a session without an owner
 
@@ -191,7 +192,27 @@ class Sessions:
             yield from self.merge_marker_siblings(entry)
         return records
 
+    def mark_missing_as_ended(self, entry: Entry[Record]) -> Steps[None]:
+        """Writes an end marker if the session seems to be missing. A node whose clock is fast reports a live session as expired, but the
+        context of the read still covers it, so the marker replaces it."""
+        if entry.exists:
+            return
+        entry.value = {"life": BLIND_MARKER_TTL, "ended": True}
+        try:
+            yield from self.calls.save(entry, BLIND_MARKER_TTL, None, None)
+        except AshlarError as why:
+            if why.code != NO_SPACE:
+                raise
+            yield from self.calls.remove(entry.key, None, None)  # A table at its quota accepts no new key, but that must not prevent a logout.
+
     def end(self, name: str) -> Steps[List[Record]]:
         if len(name) > NAME_MAX:
             return []
-        return (yield from self.mark_ended((yield from self.calls.get(name, None, None, None))))
+        entry = yield from self.calls.get(name, None, None, None)
+        yield from self.mark_missing_as_ended(entry)
+        return (yield from self.mark_ended(entry))
+
+    def end_unloaded(self, name: str) -> Steps[None]:
+        """Ends a session that a request has named but could not load. One that exists is left alone, as it may be another application's."""
+        if len(name) <= NAME_MAX and self.owner.accepts(name, mark_in(name)):
+            yield from self.mark_missing_as_ended((yield from self.calls.get(name, None, None, None)))

@@ -42,6 +42,7 @@ class SessionStore(SessionBase):  # type: ignore
     def __init__(self, session_key: Optional[str] = None) -> None:
         super().__init__(session_key)
         self._found: Optional[Found] = None  # None if nothing was loaded; a save then replaces all keys
+        self._missing: Optional[str] = None  # the ID under which no session was found, which a logout must still end
         self._loaded_at = time.monotonic()
         self._recent: Optional[Tuple[float, Entry[Record]]] = None
 
@@ -60,7 +61,7 @@ class SessionStore(SessionBase):  # type: ignore
         self._found = run(sessions.load(self.session_key, self._lifetime)) if self.session_key else None
         self._loaded_at = time.monotonic()
         if not self._found:
-            self._session_key = None
+            self._missing, self._session_key = self.session_key, None
             return {}
         return self._found.values
 
@@ -138,7 +139,7 @@ class SessionStore(SessionBase):  # type: ignore
         await sync_to_async(self.cycle_key)()
 
     def delete(self, session_key: Optional[str] = None) -> None:
-        name, self._recent = session_key or self.session_key, None
+        name, self._recent = session_key or self.session_key or self._missing, None
         if name:
             run, sessions = self._opened()
             run(log_out(sessions, name) if self._found and name == self.session_key else sessions.end(name))

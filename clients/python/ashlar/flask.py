@@ -6,7 +6,7 @@
 # mypy: no-warn-unused-ignores
 from __future__ import annotations
 
-from typing import Any, Dict, Optional
+from typing import Any, Dict, Optional, Sequence
 
 from flask.sessions import SecureCookieSession, SessionInterface, session_json_serializer as serializer  # type: ignore
 
@@ -19,9 +19,9 @@ from .blocking import Store, connect
 class Session(_cookie_sessions.Tracked, SecureCookieSession):  # type: ignore
     """What a request sees as `flask.session`. It is saved if it has changed, even deep inside a value."""
 
-    def __init__(self, load: Optional[_cookie_sessions.Load] = None) -> None:
+    def __init__(self, load: Optional[_cookie_sessions.Load] = None, presented: Sequence[str] = ()) -> None:
         SecureCookieSession.__init__(self)
-        self.track(load)
+        self.track(load, presented)
 
     @property
     def new(self) -> bool:  # type: ignore
@@ -58,7 +58,7 @@ class Sessions(SessionInterface):  # type: ignore
 
     def open_session(self, app: Any, request: Any) -> Session:
         names = request.cookies.getlist(self.get_cookie_name(app))
-        return Session((lambda: self._run(_cookie_sessions.load(self._sessions_of(app), names, self._life(app)))) if names else None)
+        return Session((lambda: self._run(_cookie_sessions.load(self._sessions_of(app), names, self._life(app)))) if names else None, names)
 
     def save_session(self, app: Any, session: Any, response: Any) -> None:
         if not (session.accessed or session.modified):
@@ -66,7 +66,7 @@ class Sessions(SessionInterface):  # type: ignore
         response.vary.add("Cookie")
         if session.modified:
             session.fill()
-        if session._load or not session.before and not session:  # The session was never used, could not be loaded, or does not exist.
+        if session._load or not (session.before or session or session.cleared):  # The session was never used, could not be loaded, or does not exist.
             return
         life = self._life(app)
         outcome = self._run(_cookie_sessions.save(self._sessions_of(app), session, dict(session), life, session.modified))

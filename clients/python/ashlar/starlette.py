@@ -28,9 +28,9 @@ TWO_WEEKS = 14 * 86400
 class Session(_cookie_sessions.Tracked):
     """What a request sees as `request.session`. It is saved if it has changed, even deep inside a value."""
 
-    def __init__(self, load: Optional[_cookie_sessions.Load] = None) -> None:
+    def __init__(self, load: Optional[_cookie_sessions.Load] = None, presented: Sequence[str] = ()) -> None:
         super().__init__()
-        self.track(load)
+        self.track(load, presented)
         self.modified = False
 
     def mark_modified(self) -> None:
@@ -118,14 +118,14 @@ class SessionMiddleware:
         if not names:
             return Session()
         if self._is_excluded(scope):  # Load the session lazily, because an error page for an excluded path may still use it.
-            return Session(lambda: self._blocking.run(_cookie_sessions.load(self._sessions, names, self._life)))
+            return Session(lambda: self._blocking.run(_cookie_sessions.load(self._sessions, names, self._life)), names)
         try:
             loaded = await self._run(_cookie_sessions.load(self._sessions, names, self._life))
         except AshlarError as why:
             def fail(failure: AshlarError = why) -> None:
                 raise failure
             return Session(fail)
-        session = Session(lambda: loaded)
+        session = Session(lambda: loaded, names)
         session.fill()
         return session
 
@@ -136,7 +136,7 @@ class SessionMiddleware:
         if isinstance(current, dict) and not hasattr(current, "mark_accessed"):
             session.clear()
             session.update(current)
-        if session._load or not session.found and not dict.__len__(session):
+        if session._load or not (session.found or dict.__len__(session) or session.cleared):
             return ""
         steps = _cookie_sessions.save(self._sessions, session, dict(dict.items(session)), self._life, session.modified)
         outcome = _cookie_sessions.Outcome("", {})
