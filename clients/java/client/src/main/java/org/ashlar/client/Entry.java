@@ -82,6 +82,11 @@ public final class Entry<T> {
         return expiry.endMicros() > 0 ? Optional.of(Time.instant(expiry.endMicros())) : Optional.empty();
     }
 
+    /** Returns an entry with the same key and expiry, whose causal context covers no version. */
+    Entry<T> withoutVersions() {
+        return new Entry<>(table, key, Response.EMPTY, null, List.of(), 0, expiry);
+    }
+
     /** Returns this entry, unless it has unresolved siblings. */
     Entry<T> resolved() {
         if (value == null && exists()) {

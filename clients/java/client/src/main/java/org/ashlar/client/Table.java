@@ -132,6 +132,19 @@ public final class Table<T> {
     }
 
     /**
+     * Writes a value beside the key's current ones, with the expiry of the entry. A later save of {@code read} does not replace it. The
+     * nodes reject this call at their limit of siblings, and it suits only tables that keep siblings.
+     */
+    public void addSibling(Entry<?> read, T value) {
+        call("addSibling", operation -> save(operation.newDeadline(), read.withoutVersions(), value, read.expiry));
+    }
+
+    /** Does the same as {@link #addSibling(Entry, Object)}, with a TTL. */
+    public void addSibling(Entry<?> read, T value, Duration ttl) {
+        call("addSibling", operation -> save(operation.newDeadline(), read.withoutVersions(), value, Expiry.after(ttl)));
+    }
+
+    /**
      * Saves a value only if the key has not changed since the read, and keeps its expiry. This is an atomic compare-and-set only in a
      * serial table; in other tables, two concurrent calls can both succeed.
      *

@@ -4,7 +4,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -12,19 +16,23 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.Session;
+import org.springframework.util.ClassUtils;
 
 /** One request's view of a session. Its changes are stored by {@link AshlarSessionRepository#save}. */
 public final class AshlarSession implements Session {
     /** A longer timeout means that the session never expires. This keeps the arithmetic on times from overflowing. */
     private static final Duration MAX_TIMEOUT = Duration.ofDays(100 * 365);
     private static final Duration NEVER = Duration.ofSeconds(-1);
+    private static final Set<String> PRINCIPAL_ATTRIBUTES = Set.of(FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME, "SPRING_SECURITY_CONTEXT");
 
     private final UnaryOperator<String> newIdFor; // It receives the ID under which the session is stored.
     private final Predicate<Saved> extend; // It restarts the timeout of the stored session, and returns whether it could.
     private final Instant created;
     private final Map<String, Object> attributes = new ConcurrentHashMap<>();
     private final Set<String> changedAttributes = ConcurrentHashMap.newKeySet();
+    private final Set<String> assignedAttributes = ConcurrentHashMap.newKeySet(); // The others have only been removed or put back.
     private volatile String id;
     private volatile Instant accessed;
     private volatile Instant idleSince; // Unlike a loaded access time, it is always from this machine's clock.
@@ -112,14 +120,23 @@ public final class AshlarSession implements Session {
         return Set.copyOf(attributes.keySet());
     }
 
+    /**
+     * Sets an attribute, which replaces what other requests have saved since the load. However, putting back the session's own object
+     * counts only if that object has changed, because Spring does so with every session-scoped bean that a request has used.
+     */
     @Override
     public void setAttribute(String name, Object value) {
         if (value == null) {
             attributes.remove(name);
-        } else {
-            attributes.put(name, value);
+        } else if (attributes.put(name, value) != value || isSharedConstant(value)) {
+            assignedAttributes.add(name);
         }
         changedAttributes.add(name);
+    }
+
+    /** Returns whether equal values of this type tend to be the same object, whose identity then does not show where it came from. */
+    private static boolean isSharedConstant(Object value) {
+        return value instanceof Enum || value instanceof Locale || ClassUtils.isPrimitiveWrapper(value.getClass());
     }
 
     @Override
@@ -173,6 +190,16 @@ public final class AshlarSession implements Session {
         return renewal == Renewal.FROM_NOW && !isExtended;
     }
 
+    /** Returns the fields that the application has set on purpose, whether or not their values differ from the loaded ones. */
+    Set<String> assignedFields() {
+        Set<String> fields = new HashSet<>();
+        assignedAttributes.forEach(name -> fields.add(SessionValues.ATTRIBUTE + name));
+        if (!Collections.disjoint(assignedAttributes, PRINCIPAL_ATTRIBUTES)) {
+            fields.add(SessionValues.USER);
+        }
+        return fields;
+    }
+
     Saved saved() {
         return saved;
     }
@@ -197,8 +224,8 @@ public final class AshlarSession implements Session {
         for (String name : changedAttributes) {
             Object value = attributes.get(name);
             try {
-                setField(fields, SessionValues.ATTRIBUTE + name, value == null ? null : ByteBuffer.wrap(serializer.serialize(value)));
-            } catch (IOException e) {
+                setField(fields, SessionValues.ATTRIBUTE + name, value == null ? null : serializeAttribute(serializer, name, value));
+            } catch (IOException | ClassNotFoundException e) {
                 throw new IllegalArgumentException("cannot serialize the session attribute '" + name + "': " + e, e);
             }
         }
@@ -212,6 +239,16 @@ public final class AshlarSession implements Session {
             fields.put(SessionValues.ACCESSED, SessionValues.encode(accessed.toEpochMilli()));
         }
         return new SessionValues(fields);
+    }
+
+    /** Returns the loaded bytes for an object that was put back unchanged, even if it now serializes differently, as a hash map may. */
+    private ByteBuffer serializeAttribute(AshlarSerializer serializer, String name, Object value) throws IOException, ClassNotFoundException {
+        ByteBuffer bytes = ByteBuffer.wrap(serializer.serialize(value));
+        ByteBuffer loaded = saved.values().fields().get(SessionValues.ATTRIBUTE + name);
+        if (loaded == null || loaded.equals(bytes) || assignedAttributes.contains(name)) {
+            return bytes;
+        }
+        return Arrays.equals(serializer.serialize(serializer.deserialize(loaded.array())), bytes.array()) ? loaded : bytes;
     }
 
     /** A session without an expiry is never touched, so its access time is written from time to time instead. */
@@ -228,5 +265,6 @@ public final class AshlarSession implements Session {
         renewal = Renewal.NONE;
         isExtended = false;
         changedAttributes.clear();
+        assignedAttributes.clear();
     }
 }

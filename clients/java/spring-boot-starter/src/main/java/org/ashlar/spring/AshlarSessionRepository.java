@@ -93,7 +93,7 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
             return;
         }
         SessionValues values = session.serialize(serializer, () -> userHash(principals.resolveIndexValueFor(session)));
-        SessionChanges changes = new SessionChanges(saved.values(), values);
+        SessionChanges changes = new SessionChanges(saved.values(), values, session.assignedFields());
         if (saved.id() == null) {
             updates.create(id, values, session.renewal());
         } else if (!id.equals(saved.id())) {
@@ -101,8 +101,13 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
             unsavedIds.remove(id);
         } else if (!values.equals(saved.values())) {
             updates.update(id, changes, session.renewal());
-        } else if (session.needsExtension()) {
-            extend(saved);
+        } else {
+            if (!changes.assigned().isEmpty()) {
+                updates.update(id, changes, session.renewal());
+            }
+            if (session.needsExtension()) {
+                extend(saved);
+            }
         }
         session.markSaved(new Saved(id, values));
     }
@@ -127,6 +132,10 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
 
     private AshlarSession sessionOf(Entry<SessionRecord> entry) {
         if (!recordOf(entry).isLive()) {
+            return null;
+        }
+        if (entry.value().isIncomplete()) {
+            unreadable.log("it is stored in several parts, and one of them is missing");
             return null;
         }
         try {

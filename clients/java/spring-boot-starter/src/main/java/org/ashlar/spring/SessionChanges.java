@@ -3,14 +3,16 @@ package org.ashlar.spring;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * What one request has done to a session.
  *
  * @param before the session as the request loaded it
  * @param after the session as the request sees it now
+ * @param assigned the fields that count as changed even if they have the value that the request loaded
  */
-record SessionChanges(SessionValues before, SessionValues after) {
+record SessionChanges(SessionValues before, SessionValues after, Set<String> assigned) {
     /**
      * Applies the changes to the stored session, which other requests may have changed. A field that one of them has removed is not
      * written again, because the removal may have been a logout.
@@ -46,6 +48,6 @@ record SessionChanges(SessionValues before, SessionValues after) {
     }
 
     private boolean changes(String name) {
-        return after.has(name) && !after.agreesWith(before, name);
+        return after.has(name) && (assigned.contains(name) || !after.agreesWith(before, name));
     }
 }

@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +31,18 @@ final class SessionFormat implements Values<SessionRecord> {
 
     @Override
     public byte[] encode(SessionRecord record) throws IOException {
+        return bytesOf(record);
+    }
+
+    static int storedBytes(SessionRecord record) {
+        try {
+            return bytesOf(record).length;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static byte[] bytesOf(SessionRecord record) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         if (record.isLive()) {

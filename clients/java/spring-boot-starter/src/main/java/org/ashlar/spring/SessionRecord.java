@@ -26,6 +26,8 @@ record SessionRecord(State state, Map<String, Field> fields, long floor, List<St
     /** Stands for a missing key, and for a value that is not a session. */
     static final SessionRecord ABSENT = new SessionRecord(State.ABSENT, Map.of(), 0, List.of());
     static final SessionRecord LOGGED_OUT = new SessionRecord(State.LOGGED_OUT, Map.of(), 0, List.of());
+    /** Stands for a field that another sibling holds (see {@link SessionParts}). It is a tombstone that loses against every real change. */
+    static final Field PLACEHOLDER = new Field(1, null);
     static final int TOMBSTONE_BYTES = 1024;
     static final int MAX_SUCCESSORS = 16;
     private static final int TOMBSTONE_OVERHEAD = 14;
@@ -39,6 +41,11 @@ record SessionRecord(State state, Map<String, Field> fields, long floor, List<St
 
     boolean isLive() {
         return state == State.LIVE;
+    }
+
+    /** Returns whether the session is stored in parts, of which this record lacks some. */
+    boolean isIncomplete() {
+        return fields.containsValue(PLACEHOLDER);
     }
 
     boolean hasEnded() {

@@ -1,10 +1,12 @@
 package org.ashlar.spring;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.ashlar.client.AshlarException;
@@ -21,6 +23,11 @@ final class SessionTable {
     /** The TTL of an end marker for a session that could not be read, and whose timeout is therefore unknown. */
     private static final Duration BLIND_MARKER_TTL = Duration.ofDays(1);
     private static final int MAX_ATTEMPTS = 10;
+    /** A session may grow to this many times the nodes' limit for one value. Only concurrent writes and logins take it further. */
+    private static final int GROWTH_FACTOR = 4;
+    /** Beyond this size, two generations of a session's parts would come too close to the nodes' limit for all siblings of a key. */
+    private static final int MAX_GROWN_BYTES = 1 << 20;
+    private static final long MAX_PAUSE_FOR_PARTS_MILLIS = 512;
 
     private final Table<SessionRecord> table;
     private final String prefix;
@@ -61,8 +68,22 @@ final class SessionTable {
         return entry.key().substring(prefix.length());
     }
 
+    /** Reads a session. If some of its parts are missing, they may be on their way, so this waits for them for about a second. */
     Entry<SessionRecord> read(String id) {
-        return reconcile(get(id));
+        Entry<SessionRecord> entry = get(id);
+        for (long pause = 1; recordOf(entry).isIncomplete() && pause <= MAX_PAUSE_FOR_PARTS_MILLIS; pause *= 2) {
+            LockSupport.parkNanos(Duration.ofMillis(pause).toNanos());
+            entry = get(id);
+        }
+        return reconcile(entry);
+    }
+
+    /** Returns the record of an entry that a write builds on. Without one of its parts, the write would lose that part's attributes. */
+    static SessionRecord completeRecordOf(Entry<SessionRecord> entry) {
+        if (recordOf(entry).isIncomplete()) {
+            throw new IllegalStateException("the session was not saved, because it is stored in several parts and one of them is missing");
+        }
+        return recordOf(entry);
     }
 
     private Entry<SessionRecord> get(String id) {
@@ -85,7 +106,7 @@ final class SessionTable {
      * and one with an old timeout must not outlast the change of that timeout.
      */
     private Entry<SessionRecord> reconcile(Entry<SessionRecord> entry) {
-        if (entry.siblings().size() < 2) {
+        if (entry.siblings().size() < 2 || entry.value().isIncomplete()) {
             return entry;
         }
         try {
@@ -93,36 +114,92 @@ final class SessionTable {
                 return table.save(entry, entry.value());
             }
             long timeouts = entry.siblings().stream().filter(SessionRecord::isLive).map(sibling -> sibling.values().timeout()).distinct().count();
-            return timeouts > 1 ? write(entry, entry.value().values(), Renewal.FROM_NOW) : entry;
+            if (timeouts < 2) {
+                return entry;
+            }
+            write(entry, entry.value().values(), Renewal.FROM_NOW, 0);
+            Entry<SessionRecord> merged = get(idOf(entry));
+            return recordOf(merged).isIncomplete() ? entry : merged;
         } catch (AshlarException e) {
             return entry; // The read is valid anyway, and the next one repeats the write.
         }
     }
 
-    /** Replaces the versions that were read. A session that is too large is tried again without its tombstones. */
-    Entry<SessionRecord> write(Entry<SessionRecord> read, SessionValues values, Renewal renewal) {
+    /**
+     * Replaces the versions that were read. A session that is too large for one value is stored without its tombstones if that is enough,
+     * and otherwise in parts.
+     *
+     * @param allowedGrowth the bytes by which the session may grow even if it has reached its maximum size
+     */
+    void write(Entry<SessionRecord> read, SessionValues values, Renewal renewal, long allowedGrowth) {
+        SessionRecord stored = completeRecordOf(read);
         addToIndex(idOf(read), values);
-        SessionRecord record = recordOf(read).withValues(values, SessionRecord.TOMBSTONE_BYTES);
+        SessionRecord record = stored.withValues(values, SessionRecord.TOMBSTONE_BYTES);
+        Duration ttl = ttlFor(read, values, renewal);
         try {
-            return save(read, record, renewal);
+            save(read, record, ttl);
         } catch (RejectedException e) {
-            if (!Rejections.isTooLarge(e) || record.fields().size() == values.fields().size()) {
+            int limit = Rejections.exceededEntryLimit(e);
+            if (limit == 0) {
                 throw e;
             }
-            return save(read, recordOf(read).withValues(values, 0), renewal);
+            int maxBytes = limit - read.key().getBytes(StandardCharsets.UTF_8).length;
+            SessionRecord lean = stored.withValues(values, 0);
+            int leanBytes = SessionFormat.storedBytes(lean);
+            if (leanBytes <= maxBytes) {
+                save(read, lean, ttl);
+                return;
+            }
+            if (leanBytes > Math.min(GROWTH_FACTOR * (long) limit, MAX_GROWN_BYTES) && values.bytes() - stored.values().bytes() > allowedGrowth) {
+                throw e;
+            }
+            SessionParts parts = SessionParts.of(record, stored, maxBytes).or(() -> SessionParts.of(lean, stored, maxBytes)).orElseThrow(() -> e);
+            saveParts(read, parts, ttl);
         }
     }
 
-    private Entry<SessionRecord> save(Entry<SessionRecord> read, SessionRecord record, Renewal renewal) {
-        SessionValues values = record.values();
+    /** Writes the head last, because only that write replaces the old siblings. A failure before it therefore loses nothing. */
+    private void saveParts(Entry<SessionRecord> read, SessionParts parts, Duration ttl) {
+        int added = 0;
+        try {
+            for (; added < parts.rest().size(); added++) {
+                addSibling(read, parts.rest().get(added), ttl);
+            }
+        } catch (RejectedException e) {
+            if (!Rejections.isCrowded(e)) {
+                throw e;
+            }
+        }
+        // A crowded key accepts only writes with a causal context, so the remaining parts follow the head, and readers wait for them.
+        save(read, parts.head(), ttl);
+        parts.rest().subList(added, parts.rest().size()).forEach(part -> save(read, part, ttl));
+    }
+
+    /** Returns the TTL for a write, or null if the session keeps its expiry. */
+    private static Duration ttlFor(Entry<SessionRecord> read, SessionValues values, Renewal renewal) {
         if (renewal == Renewal.NONE && read.exists()) {
-            return table.save(read, record);
+            return null;
         }
         if (renewal == Renewal.FROM_LAST_ACCESS && !values.ttl().isZero()) {
-            long remaining = Duration.between(Instant.now(), values.accessed().plus(values.timeout())).toMillis();
-            return table.save(read, record, Duration.ofMillis(Math.max(1, remaining)));
+            return Duration.ofMillis(Math.max(1, Duration.between(Instant.now(), values.accessed().plus(values.timeout())).toMillis()));
         }
-        return table.save(read, record, values.ttl());
+        return values.ttl();
+    }
+
+    private void save(Entry<SessionRecord> read, SessionRecord record, Duration ttl) {
+        if (ttl == null) {
+            table.save(read, record);
+        } else {
+            table.save(read, record, ttl);
+        }
+    }
+
+    private void addSibling(Entry<SessionRecord> read, SessionRecord record, Duration ttl) {
+        if (ttl == null) {
+            table.addSibling(read, record);
+        } else {
+            table.addSibling(read, record, ttl);
+        }
     }
 
     /**
@@ -139,7 +216,10 @@ final class SessionTable {
         SessionValues current = recordOf(entry).values();
         boolean isAsLoaded = current.agreesWith(loaded, SessionValues.TIMEOUT) && Objects.equals(current.user(), loaded.user());
         // If another request has changed the timeout or the user, the touch has set the wrong TTL or extended the wrong index entry.
-        return isAsLoaded || !recordOf(entry).isLive() ? entry : write(entry, current, Renewal.FROM_NOW);
+        if (!isAsLoaded && recordOf(entry).isLive() && !recordOf(entry).isIncomplete()) {
+            write(entry, current, Renewal.FROM_NOW, 0);
+        }
+        return entry;
     }
 
     /**

@@ -1,9 +1,11 @@
 package org.ashlar.spring;
 
+import static org.ashlar.spring.SessionTable.completeRecordOf;
 import static org.ashlar.spring.SessionTable.recordOf;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.ashlar.client.AshlarException;
 import org.ashlar.client.Entry;
 
@@ -16,6 +18,8 @@ import org.ashlar.client.Entry;
  */
 final class SessionUpdates {
     private static final int MAX_FOLLOWED_IDS = 32;
+    /** The bytes that a change of ID may add to a session that has reached its maximum size, so that its user can still log in. */
+    private static final int LOGIN_BYTES = 64 << 10;
 
     private final SessionTable table;
 
@@ -24,6 +28,10 @@ final class SessionUpdates {
     }
 
     void create(String id, SessionValues values, Renewal renewal) {
+        create(id, values, renewal, 0);
+    }
+
+    private void create(String id, SessionValues values, Renewal renewal, long allowedGrowth) {
         Entry<SessionRecord> entry = table.read(id);
         SessionRecord record = recordOf(entry);
         // The session itself may be there already, if an earlier attempt to save it has failed with an unknown outcome.
@@ -31,29 +39,36 @@ final class SessionUpdates {
             throw new IllegalStateException("the new session's ID is already in use: the SessionIdGenerator must return unique IDs");
         }
         if (!record.hasEnded()) {
-            table.write(entry, values, renewal);
+            table.write(entry, values, renewal, allowedGrowth);
         }
     }
 
     /** Applies the changes to the stored session. If it has moved, only the removals reach the new ID, and if it has ended, nothing is written. */
     void update(String id, SessionChanges changes, Renewal renewal) {
+        update(id, changes, renewal, 0);
+    }
+
+    private void update(String id, SessionChanges changes, Renewal renewal, long allowedGrowth) {
         SessionTable.retrying(() -> {
             Entry<SessionRecord> entry = table.read(id);
-            SessionRecord record = recordOf(entry);
+            SessionRecord record = completeRecordOf(entry);
             if (!record.isLive()) {
                 forwardRemovals(record, changes);
                 return entry;
             }
             SessionValues values = changes.applyTo(record.values());
-            Entry<SessionRecord> written = table.write(entry, values, renewal);
+            if (changes.before().equals(changes.after()) && values.equals(record.values())) {
+                return entry; // The request has only assigned values that are still stored.
+            }
+            table.write(entry, values, renewal, allowedGrowth);
             if (!values.agreesWith(record.values(), SessionValues.TIMEOUT)) {
                 try {
                     return table.read(id); // This merges any concurrent write, whose TTL differs from the new one.
                 } catch (AshlarException e) {
-                    return written; // The write stands, and the next request does the merge.
+                    return entry; // The write stands, and the next request does the merge.
                 }
             }
-            return written;
+            return entry;
         });
     }
 
@@ -62,7 +77,7 @@ final class SessionUpdates {
             SessionValues current = successor.value().values();
             SessionValues values = changes.applyRemovalsTo(current);
             if (!values.equals(current)) {
-                table.write(successor, values, Renewal.NONE);
+                table.write(successor, values, Renewal.NONE, 0);
             }
         }
     }
@@ -72,12 +87,12 @@ final class SessionUpdates {
      * been logged out or has expired, the new one gets only the attributes that this request has added.
      */
     void move(String oldId, String newId, SessionChanges changes, Renewal renewal) {
-        SessionRecord old = recordOf(table.read(oldId));
+        SessionRecord old = completeRecordOf(table.read(oldId));
         // If another request has already moved the session, as when a login is sent twice, this one continues with what it knows.
         SessionValues inherited = old.isLive() ? old.values()
                 : liveSuccessors(old).stream().findFirst().map(entry -> changes.knownPartOf(entry.value().values())).orElse(SessionValues.NONE);
         SessionValues stored = changes.applyTo(inherited);
-        create(newId, stored, renewal);
+        create(newId, stored, renewal, inherited.bytes() + LOGIN_BYTES);
 
         List<SessionRecord> seen = new ArrayList<>(table.markEnded(oldId, SessionRecord.movedTo(newId)));
         if (SessionRecord.merge(seen).state() == SessionRecord.State.LOGGED_OUT) {
@@ -88,7 +103,7 @@ final class SessionUpdates {
         }
         SessionValues corrected = changes.applyTo(inherited); // It differs if another request wrote or logged out during the move.
         if (!corrected.equals(stored)) {
-            update(newId, new SessionChanges(stored, corrected), Renewal.FROM_NOW);
+            update(newId, new SessionChanges(stored, corrected, Set.of()), Renewal.FROM_NOW, Long.MAX_VALUE);
         }
     }
 

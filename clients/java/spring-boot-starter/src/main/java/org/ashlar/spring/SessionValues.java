@@ -61,6 +61,11 @@ record SessionValues(Map<String, ByteBuffer> fields) {
         return has(USER) ? new String(fields.get(USER).array(), StandardCharsets.UTF_8) : null;
     }
 
+    /** Returns the approximate size before compression. */
+    long bytes() {
+        return fields.entrySet().stream().mapToLong(field -> field.getKey().length() + field.getValue().capacity()).sum();
+    }
+
     boolean has(String name) {
         return fields.containsKey(name);
     }

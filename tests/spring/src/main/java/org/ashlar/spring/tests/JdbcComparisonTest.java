@@ -3,11 +3,14 @@ package org.ashlar.spring.tests;
 import static org.ashlar.spring.tests.Fixtures.unique;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
@@ -70,6 +73,17 @@ class JdbcComparisonTest {
             Session slow = sessions.begin(id);
             sessions.request(id, session -> Map.of("a", 1, "shared", "fast").forEach(session::setAttribute));
             return sessions.attributes(sessions.finish(slow, session -> Map.of("b", 2, "shared", "slow").forEach(session::setAttribute)));
+        });
+    }
+
+    @Test
+    void aLaterAssignmentWinsEvenIfItHasTheValueThatWasLoaded() {
+        Map<String, Object> loaded = Map.of("language", "en", "day", DayOfWeek.MONDAY, "locale", Locale.UK, "cart", new ArrayList<>(List.of("tea")));
+        expect(loaded, sessions -> {
+            String id = sessions.create(loaded);
+            Session slow = sessions.begin(id);
+            sessions.request(id, session -> loaded.keySet().forEach(name -> session.setAttribute(name, "changed")));
+            return sessions.attributes(sessions.finish(slow, session -> loaded.forEach(session::setAttribute)));
         });
     }
 
@@ -184,6 +198,19 @@ class JdbcComparisonTest {
             } catch (DuplicateKeyException e) {
                 return "failed";
             }
+        });
+    }
+
+    /** After each request, Spring sets the session-scoped beans that it has used again. JDBC writes them whether or not they have changed. */
+    @Test
+    void unlikeJdbcAnUnchangedObjectThatIsPutBackDoesNotUndoAConcurrentChange() {
+        expect(Map.of("cart", Map.of()), Map.of("cart", Map.of("milk", 1)), sessions -> {
+            Map<String, Integer> cart = new HashMap<>(Map.of("tea", 1));
+            cart.clear(); // This map serializes differently once it has been deserialized, because it loses its capacity.
+            String id = sessions.create(Map.of("cart", cart));
+            Session slow = sessions.begin(id);
+            sessions.request(id, session -> session.setAttribute("cart", new HashMap<>(Map.of("milk", 1))));
+            return sessions.attributes(sessions.finish(slow, session -> session.setAttribute("cart", session.getAttribute("cart"))));
         });
     }
 

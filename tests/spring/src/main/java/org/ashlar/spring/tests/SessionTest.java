@@ -308,11 +308,12 @@ class SessionTest {
     }
 
     @Test
-    void settingTheValueThatWasLoadedIsNotAChange() {
-        String id = sessions.create(Map.of("language", "en"));
+    void assigningThePrincipalThatWasLoadedAlsoRestoresItsIndexEntry() {
+        String id = sessions.create(Map.of(Sessions.USER, "ann"));
         Session slow = sessions.begin(id);
-        sessions.request(id, session -> session.setAttribute("language", "fr"));
-        sessions.finish(slow, session -> Map.of("language", "en", "cart", "tea").forEach(session::setAttribute));
-        assertThat(sessions.attributes(id)).isEqualTo(Map.of("language", "fr", "cart", "tea"));
+        sessions.request(id, session -> session.setAttribute(Sessions.USER, "bob"));
+        sessions.finish(slow, session -> session.setAttribute(Sessions.USER, "ann"));
+        assertThat(sessions.repository().findByPrincipalName("ann")).containsOnlyKeys(id);
+        assertThat(sessions.repository().findByPrincipalName("bob")).isEmpty();
     }
 }

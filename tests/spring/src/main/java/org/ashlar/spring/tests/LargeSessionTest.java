@@ -1,0 +1,195 @@
+package org.ashlar.spring.tests;
+
+import static org.ashlar.spring.tests.Fixtures.JAVA;
+import static org.ashlar.spring.tests.Fixtures.STORE;
+import static org.ashlar.spring.tests.Fixtures.inParallel;
+import static org.ashlar.spring.tests.Fixtures.randomBytes;
+import static org.ashlar.spring.tests.Fixtures.timeLeft;
+import static org.ashlar.spring.tests.Fixtures.unique;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.ashlar.client.Ashlar;
+import org.ashlar.client.Entry;
+import org.ashlar.client.RejectedException;
+import org.ashlar.client.Store;
+import org.ashlar.client.Table;
+import org.ashlar.client.UnavailableException;
+import org.ashlar.spring.AshlarSessionRepository;
+import org.junit.jupiter.api.Test;
+import org.springframework.session.Session;
+
+/** Tests sessions that exceed the nodes' limit of 10 KiB for one value. */
+class LargeSessionTest {
+    private final String namespace = unique();
+    private final Sessions sessions = open(STORE, "sessions");
+    private final Table<byte[]> table = STORE.table("sessions").withLatest();
+    private final Map<String, Object> expected = new HashMap<>();
+
+    private Sessions open(Store store, String tableName) {
+        return Sessions.of(new AshlarSessionRepository(store, tableName, "session-index", namespace, JAVA));
+    }
+
+    private Entry<byte[]> stored(String id) {
+        return table.get("spring:session:" + namespace + ":" + id);
+    }
+
+    private static String incompressible(int bytes) {
+        return Base64.getEncoder().encodeToString(randomBytes(bytes));
+    }
+
+    private Consumer<Session> setting(String name, Object value) {
+        expected.put(name, value);
+        return session -> session.setAttribute(name, value);
+    }
+
+    /** Stores the writes of several requests as siblings, as if all had read the session at the same moment. */
+    private void collide(String id, List<Consumer<Session>> requests) {
+        Entry<byte[]> original = stored(id);
+        List<byte[]> written = new ArrayList<>();
+        for (Consumer<Session> request : requests) {
+            sessions.request(id, request);
+            written.addAll(stored(id).siblings());
+            replace(id, original.siblings());
+        }
+        replace(id, written);
+    }
+
+    private void replace(String id, List<byte[]> siblings) {
+        Entry<byte[]> read = stored(id);
+        siblings.forEach(sibling -> table.save(read, sibling));
+    }
+
+    /** Returns a session to which concurrent requests have each added 4,000 bytes. */
+    private String mergedFrom(int requests) {
+        expected.put(Sessions.USER, "ann");
+        String id = sessions.create(expected);
+        collide(id, IntStream.range(0, requests).mapToObj(i -> setting("large" + i, incompressible(4000))).toList());
+        return id;
+    }
+
+    @Test
+    void aSessionThatHasMergedBeyondTheLimitAcceptsChangesAndItsSiblingsStayFew() {
+        String id = mergedFrom(3);
+        for (int i = 0; i < 20; i++) {
+            sessions.request(id, setting("item" + i, i));
+            assertThat(sessions.attributes(id)).isEqualTo(expected);
+            assertThat(stored(id).siblings()).hasSizeBetween(2, 4);
+        }
+        sessions.request(id, session -> session.removeAttribute("large1"));
+        expected.remove("large1");
+        assertThat(sessions.attributes(id)).isEqualTo(expected);
+        assertThat(stored(id).siblings()).hasSize(1);
+    }
+
+    @Test
+    void aSessionBeyondItsMaximumSizeCannotGrowButCanBeChangedAndLoggedInAndOut() {
+        String id = mergedFrom(12);
+        assertThatThrownBy(() -> sessions.request(id, session -> session.setAttribute("more", "tea")))
+                .isInstanceOf(RejectedException.class).hasMessageContaining("limits.entry_bytes");
+        sessions.request(id, setting("large0", incompressible(4000)));
+        String newId = sessions.request(id, setting("login", incompressible(3000)).andThen(Session::changeSessionId));
+        assertThat(sessions.attributes(newId)).isEqualTo(expected);
+        assertThat(sessions.repository().findByPrincipalName("ann")).containsOnlyKeys(newId);
+        assertThat(sessions.attributes(id)).isNull();
+        sessions.repository().deleteById(newId);
+        assertThat(sessions.attributes(newId)).isNull();
+        assertThat(stored(newId).siblings()).hasSize(1);
+    }
+
+    @Test
+    void concurrentRequestsWhosePartsExceedTheLimitOfSiblingsLoseNoAttribute() {
+        String id = mergedFrom(3);
+        List<Session> requests = IntStream.range(0, 60).mapToObj(i -> sessions.begin(id)).toList();
+        List<Consumer<Session>> changes = IntStream.range(0, 60).mapToObj(i -> setting("item" + i, i)).toList();
+        inParallel(requests.size(), i -> sessions.finish(requests.get(i), changes.get(i)));
+        assertThat(sessions.attributes(id)).isEqualTo(expected);
+    }
+
+    @Test
+    void aSessionAtTheLimitOfSiblingsAcceptsAChange() {
+        String id = mergedFrom(3);
+        collide(id, IntStream.range(0, 40).mapToObj(i -> setting("item" + i, i)).toList());
+        assertThat(stored(id).siblings()).hasSizeGreaterThan(100);
+        sessions.request(id, setting("cart", "tea"));
+        assertThat(sessions.attributes(id)).isEqualTo(expected);
+        assertThat(stored(id).siblings()).hasSizeBetween(2, 4);
+    }
+
+    @Test
+    void aSaveThatFailsAfterAnyOfItsWritesChangesNothing() {
+        String id = mergedFrom(3);
+        AtomicInteger writesLeft = new AtomicInteger();
+        try (Store store = Ashlar.builder().nodes(Fixtures.NODE).timeout(Duration.ofMinutes(1)).onCall(attempt -> {
+            if (attempt.table().equals("sessions") && attempt.call().equals("put") && !attempt.failed() && writesLeft.decrementAndGet() == 0) {
+                Thread.currentThread().interrupt();
+            }
+        }).connect()) {
+            Sessions failing = open(store, "sessions");
+            for (int writes = 1; writes <= 2; writes++) {
+                writesLeft.set(writes);
+                assertThatThrownBy(() -> failing.request(id, session -> session.setAttribute("cart", "tea"))).isInstanceOf(UnavailableException.class);
+                Thread.interrupted();
+                assertThat(sessions.attributes(id)).isEqualTo(expected);
+            }
+        }
+    }
+
+    @Test
+    void aSessionThatLacksAPartIsMissingAndIsNotOverwritten() {
+        String id = sessions.request(mergedFrom(3), setting("cart", "tea"));
+        Session slow = sessions.begin(id);
+        List<byte[]> parts = stored(id).siblings();
+        replace(id, parts.stream().sorted(Comparator.comparingInt(part -> part.length)).limit(parts.size() - 1).toList());
+        assertThat(sessions.attributes(id)).isNull();
+        assertThatThrownBy(() -> sessions.finish(slow, session -> session.setAttribute("cart", "milk"))).hasMessageContaining("parts");
+    }
+
+    @Test
+    void aDroppedTombstoneStillKeepsItsAttributeRemovedAndRemovesNoOther() {
+        String name = "a name that is too long for a tombstone".repeat(40);
+        String id = sessions.request(mergedFrom(3), session -> session.setAttribute(name, 1));
+        collide(id, List.of(session -> session.removeAttribute(name), setting("cart", "tea")));
+        assertThat(sessions.attributes(id)).isEqualTo(expected);
+        assertThat(sessions.attributes(sessions.request(id, setting("cart", "milk")))).isEqualTo(expected);
+    }
+
+    @Test
+    void aSessionOfManySmallAttributesAcceptsChangesAfterManyRemovals() {
+        IntStream.range(0, 700).forEach(i -> expected.put(unique(), i));
+        String id = sessions.create(expected);
+        List<String> removed = expected.keySet().stream().limit(50).toList();
+        removed.forEach(expected::remove);
+        sessions.request(id, session -> removed.forEach(session::removeAttribute));
+        assertThat(sessions.attributes(sessions.request(id, setting("cart", "tea")))).isEqualTo(expected);
+    }
+
+    @Test
+    void allPartsKeepTheirExpiryWhenAnotherUserChangesTheSession() {
+        String id = sessions.request(mergedFrom(3), session -> session.setMaxInactiveInterval(Duration.ofDays(1)));
+        Entry<byte[]> read = stored(id);
+        read.siblings().forEach(part -> table.save(read, part, Duration.ofMinutes(20)));
+        sessions.finish(sessions.repository().findById(id), setting("expired", true));
+        assertThat(sessions.attributes(id)).isEqualTo(expected);
+        assertThat(timeLeft(table.withMerge(siblings -> siblings.get(0)).get(read.key()))).isLessThan(Duration.ofMinutes(21));
+    }
+
+    @Test
+    void aTableWithVectorClocksKeepsAllParts() {
+        Sessions withClocks = open(STORE, "clocks");
+        String id = withClocks.create(Map.of());
+        for (int i = 0; i < 6; i++) {
+            assertThat(withClocks.attributes(withClocks.request(id, setting("large" + i, incompressible(4000))))).isEqualTo(expected);
+        }
+    }
+}
