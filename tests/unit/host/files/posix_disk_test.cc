@@ -50,6 +50,32 @@ TEST(PosixDisk, AppendsAndReadsBack) {
     EXPECT_EQ(out, "");
 }
 
+TEST(PosixDisk, ASyncFailsIfTheFileWasRemovedAlthoughItHasAHardLinkElsewhere) {
+    Scratch scratch, snapshot;
+    auto disk = disk_on(scratch);
+    auto file = disk->create("new");
+    ASSERT_TRUE(file.has_value());
+    ASSERT_TRUE(disk->rename("new", "log").has_value());
+    std::filesystem::create_hard_link(scratch.path() + "/log", snapshot.path() + "/log");
+    EXPECT_TRUE((*file)->sync().has_value());
+    std::filesystem::remove(scratch.path() + "/log");
+    const auto synced = (*file)->sync();
+    ASSERT_FALSE(synced.has_value());
+    EXPECT_EQ(synced.error().code, Code::unavailable);
+    std::filesystem::create_hard_link(snapshot.path() + "/log", scratch.path() + "/log");
+    EXPECT_TRUE((*file)->sync().has_value()) << "the file has been put back";
+}
+
+TEST(PosixDisk, AFileThatIsRenamedByLinkingAndRemovingCanStillBeSynced) {
+    Scratch scratch;
+    auto disk = disk_on(scratch);
+    auto file = disk->create("new");
+    ASSERT_TRUE(file.has_value());
+    ASSERT_TRUE(disk->link("new", "log").has_value());
+    ASSERT_TRUE(disk->remove("new").has_value());
+    EXPECT_TRUE((*file)->sync().has_value());
+}
+
 TEST(PosixDisk, ReadsWithoutWaitingGiveAllOrNothing) {
     Scratch scratch;
     auto disk = disk_on(scratch);
