@@ -3,17 +3,15 @@ cases_mixed.py)."""
 
 from cases_feed import caught_up
 from cases_mirror import QUICKLY, into, is_current
-from cases_mixed import NEW, OLD, Mixed, load_tests  # noqa: F401
+from cases_mixed import NEW, OLD, V0_8, Mixed, load_tests  # noqa: F401
 from cases_mixed_serial import Beside08
 from followers import Background, exported, ok
 from harness import Cli, Workspace, wait_until
 
 
 class Feeds(Beside08):
-    old = OLD
-
     def test_a_watch_works_with_an_old_node_but_a_feed_is_refused_until_it_is_upgraded(self):
-        cluster = self.cluster(NEW, NEW, OLD)
+        cluster = self.cluster(NEW, NEW, V0_8)
         new, old = Cli(cluster.daemons[0]), Cli(cluster.daemons[2])
         self.assertRegex(new("table", "alter", "default", "--changes", "1h").stderr.decode(), "requires version 0.11.0 or later.*n3")
         self.assertIn(b"requires version 0.11.0 or later", old("follow", "default").stderr)
@@ -32,14 +30,14 @@ class Feeds(Beside08):
         wait_until("news of the upgrade", lambda: new("table", "alter", "default", "--changes", "1h").returncode == 0)
         self.assertIn({"key": "flag", "value": "upgraded", "expires": "never"}, caught_up(new, "default"))
         self.ok(new, "table", "alter", "default", "--changes", "0")
-        self.switch(cluster, 2, OLD)
+        self.switch(cluster, 2, V0_8)
         self.ok(old, "put", "flag", "downgraded", "--level", "all")
         all_see("present\tflag\tdowngraded")
 
     def test_the_target_of_a_mirror_may_run_an_older_release(self):
         workspace = self.enterContext(Workspace())
         source, older = Cli(workspace.daemon("east").start()), workspace.daemon("west")
-        older.run_by(OLD)
+        older.run_by(V0_8)
         target = Cli(older.start())
         self.ok(source, "table", "create", "t", "--changes", "1h")
         for line in ("put a 1", "put b 2 --ttl 1h", "put a 3 --blind"):

@@ -1,15 +1,13 @@
 """The current client libraries with a node of 0.8.0, which supports neither wait_for_write nor change feeds."""
 
 from cases_libraries import Program, programs
-from cases_mixed import OLD, load_tests  # noqa: F401
+from cases_mixed import load_tests  # noqa: F401
 from cases_mixed_serial import Beside08
 from client import constants
 from harness import Cli, Workspace, wait_until
 
 
 class WithoutLongPolls(Beside08):
-    old = OLD
-
     def connected(self, command, node):
         program = Program(command)
         self.addCleanup(program.stop)

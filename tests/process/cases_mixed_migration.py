@@ -1,6 +1,6 @@
 """Engine conversions and table renames in a cluster with nodes of 0.8.0 (see cases_mixed.py)."""
 
-from cases_mixed import NEW, OLD, load_tests  # noqa: F401
+from cases_mixed import NEW, V0_8, load_tests  # noqa: F401
 from cases_mixed_serial import Beside08
 from conversion import OTHER, convert, fill, plugins_with
 from harness import Cli, wait_until
@@ -10,11 +10,9 @@ KEYS = [b"key-%d" % number for number in range(300)]
 
 
 class Migrations(Beside08):
-    old = OLD
-
     def test_old_nodes_apply_a_rename_that_a_new_node_makes(self):
-        cluster = self.cluster(NEW, OLD, OLD)
-        new, old = Cli(cluster.daemons[0]), Cli(cluster.daemons[1], build=OLD)
+        cluster = self.cluster(NEW, V0_8, V0_8)
+        new, old = Cli(cluster.daemons[0]), Cli(cluster.daemons[1], build=V0_8)
         self.ok(old, "table", "create", "carts")
         self.ok(old, "table", "create", "next", "--resolver", "serial", "--group-by", "/")
         cluster.wait_table("next")
@@ -28,15 +26,15 @@ class Migrations(Beside08):
         cluster.kill(2)
         self.ok(new, "table", "rename", "previous", "archive")
         cluster.heal().wait_table("archive")
-        self.switch(cluster, 0, OLD)
+        self.switch(cluster, 0, V0_8)
         for daemon in cluster.daemons:
-            cli = Cli(daemon, build=OLD)
+            cli = Cli(daemon, build=V0_8)
             self.assertEqual(self.ok(cli, "get", "-t", "archive", "ann/tea", "--level", "all"), "old")
             self.assertEqual(self.ok(cli, "get", "-t", "carts", "ann/tea"), "new")
         self.equal(cluster)
 
     def test_a_node_changes_its_engine_among_old_nodes_and_can_be_converted_back_and_downgraded(self):
-        cluster = self.cluster(OLD, OLD, OLD)
+        cluster = self.cluster(V0_8, V0_8, V0_8)
         daemon = cluster.daemons[0]
         with cluster.store(0) as store:
             fill(store, KEYS, options=ALL)
@@ -46,12 +44,12 @@ class Migrations(Beside08):
         self.assertIn("converted 300 entries", convert(daemon, "other")[1])
         cluster.restart(0)
         cluster.wait_settled()
-        self.ok(Cli(daemon, build=OLD), "table", "create", "by-the-released-command", "--engine", "lsm")
+        self.ok(Cli(daemon, build=V0_8), "table", "create", "by-the-released-command", "--engine", "lsm")
         self.serves(cluster)
 
         self.assertEqual(cluster.terminate(0), 0)
         self.assertEqual(convert(daemon, "lsm")[0], 0)
-        daemon.run_by(OLD)
+        daemon.run_by(V0_8)
         cluster.restart(0)
         cluster.wait_settled()
         with cluster.store(0) as store:
