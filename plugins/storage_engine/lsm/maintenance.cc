@@ -173,7 +173,6 @@ void Maintenance::start_compaction(WallTime now) {
         plan.tables = found->upper;
         plan.level = found->lower;
         plan.tokens = found->tokens;
-        plan.keeps_tables = found->keeps_upper();
         plan.output_level = found->output_level;
         plan.made = age_to_keep(*state_.version, *found);
         compaction_->rewrite = std::make_unique<Rewrite>(state_.context, std::move(plan));

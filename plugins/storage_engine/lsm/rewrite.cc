@@ -91,7 +91,8 @@ bool Rewrite::is_replaced(const Table& table) const {
     auto holds = [&](const std::vector<TablePtr>& tables) {
         return std::any_of(tables.begin(), tables.end(), [&](const TablePtr& t) { return t.get() == &table; });
     };
-    return (!plan_.keeps_tables && holds(plan_.tables)) || holds(plan_.level);
+    const bool is_last_part = plan_.tokens.last == TokenRange{}.last;
+    return (is_last_part && holds(plan_.tables)) || holds(plan_.level);
 }
 
 bool Rewrite::held_elsewhere(const EntryKey& key) const {

@@ -23,8 +23,9 @@ struct RewritePlan {
     std::vector<MemtablePtr> memtables;  ///< inputs, beside tables
     std::vector<TablePtr> tables;        ///< inputs, each a run of its own
     std::vector<TablePtr> level;         ///< inputs that form one run
-    TokenRange tokens;                   ///< Entries outside this range are not read.
-    bool keeps_tables = false;           ///< `tables` stay live, so a key that they contain is not purged.
+    /// Entries outside this range are not read. Unless it reaches the last token, `tables` stay live for a later part,
+    /// so a key that they contain is not purged.
+    TokenRange tokens;
     std::uint32_t output_level = 0;
     bool split = true;  ///< into files of the target size
     Moment moment;      ///< when it was planned: whom to ask before anything is forgotten
