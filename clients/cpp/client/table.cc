@@ -102,7 +102,6 @@ bool settle_write(Call& call, const OutcomeUnknown& write) {
 }
 
 bool remove_entry(Call& call, Entry& entry) {
-    if (!entry.exists) return false;
     const bool is_serial = call.kind(entry.key) == TableKind::serial;
     thrift::RemoveRequest request;
     request.__set_key(entry.key);
@@ -168,7 +167,11 @@ Entry Table::update(const std::string& key, const std::function<std::string(std:
 
 bool Table::remove(const std::string& key) const {
     Call call(*this);
-    if (auto old = read_to_replace(call, key)) return remove_entry(call, *old);
+    if (auto old = read_to_replace(call, key)) {
+        // Send the remove even if the key seems missing: a node whose clock is fast reports a live value as expired.
+        const bool existed = old->exists;
+        return (existed || !old->context.empty()) && remove_entry(call, *old) && existed;
+    }
     thrift::RemoveRequest request;
     request.__set_key(key);
     return call.send(&Client::remove, request, Resend::if_serial).found;
@@ -177,7 +180,7 @@ bool Table::remove(const std::string& key) const {
 bool Table::remove(Entry& entry) const {
     Call call(*this);
     check_origin(call, entry);
-    return remove_entry(call, entry);
+    return entry.exists && remove_entry(call, entry);
 }
 
 Scan Table::scan(const KeyRange& range, const ScanOptions& options) const {
