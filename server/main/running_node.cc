@@ -10,6 +10,7 @@
 #include "host/files/last_written.h"
 #include "host/os/clocks.h"
 #include "host/os/process_limits.h"
+#include "host/runtime/heap_trimmer.h"
 #include "host/runtime/node_alarms.h"
 #include "host/runtime/node_host.h"
 #include "host/security/key_watch.h"
@@ -135,6 +136,7 @@ private:
     std::optional<TokenAuthenticator> tokens_;
     std::optional<host::DiskProbe> disk_probe_;
     std::optional<host::NodeAlarms> alarms_;
+    host::HeapTrimmer heap_trimmer_{reactor_};
     NodeInfo info_{setup_,
                    ledger_,
                    host_.node(),

@@ -91,6 +91,13 @@ void BlockIndex::push(Token token, std::uint64_t end, View table_and_key) {
     w.bytes(table_and_key);
 }
 
+void BlockIndex::shrink_to_fit() {
+    tokens_.shrink_to_fit();
+    ends_.shrink_to_fit();
+    bounds_.shrink_to_fit();
+    keys_.shrink_to_fit();
+}
+
 View BlockIndex::bound(std::size_t i) const {
     std::size_t at = bounds_[i] - 1;
     return View(keys_).substr(at + 4, kit::load<std::uint32_t>(keys_.data() + at));

@@ -47,6 +47,8 @@ class BlockIndex {
 public:
     /// `last` is the block's last key; `next` the first key of the block behind, if there is one.
     void add(const EntryKey& last, const EntryKey* next, BlockPlace place);
+    /// Releases the spare capacity that add() or decode() has left.
+    void shrink_to_fit();
     void encode(kit::Writer& out) const;
     /// False if malformed: places must lie one behind the other below `data_bytes`.
     bool decode(View bytes, std::uint64_t data_bytes);

@@ -74,6 +74,7 @@ std::vector<std::size_t> Table::bad_blocks() const {
 
 void Table::take_index(BlockIndex&& index) {
     index_ = std::move(index);
+    index_.shrink_to_fit();
     bad_ = std::vector<std::atomic<std::uint64_t>>((index_.size() + 63) / 64);
 }
 

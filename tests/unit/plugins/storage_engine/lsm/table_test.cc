@@ -92,6 +92,19 @@ protected:
     BlockPtr kept;
 };
 
+TEST_F(TableTest, ANewTableNeedsNoMoreMemoryThanOneThatWasOpenedAtAStart) {
+    auto builder = TableBuilder::create(disk, table_name(5), 5, table_home, tuning, cache);
+    ASSERT_TRUE(fine(builder));
+    for (std::uint64_t n = 0; n < 3'000; ++n)
+        ASSERT_TRUE(fine((*builder)->add(at(n, "a"), entry(n), Lasting::lives, false)));
+    auto parts = (*builder)->finish(1000, WallTime{0});
+    ASSERT_TRUE(fine(parts));
+    auto opened = Table::open(disk, table_name(5), parts->facts, table_home);
+    auto adopted = Table::adopt(disk, table_name(5), std::move(*parts), table_home);
+    ASSERT_TRUE(fine(opened) && fine(adopted));
+    EXPECT_EQ((*adopted)->index().memory_bytes(), (*opened)->index().memory_bytes());
+}
+
 TEST_F(TableTest, TellsWhatItHasOfEachTable) {
     auto builder = TableBuilder::create(disk, table_name(5), 5, table_home, tuning, cache);
     for (std::uint64_t n = 0; n < 300; ++n) {
