@@ -201,7 +201,7 @@ Result<void> RunningNode::bind_ports() {
 void RunningNode::watch_for_alarms() {
     host::DiskProbe& disk =
         disk_probe_.emplace(reactor_, config_.section("node").text("data_directory"), loop_.sync_times());
-    alarms_.emplace(reactor_, disk, meter_, log_, host_.node()->peers().members.self());
+    alarms_.emplace(reactor_, disk, host_.node()->storage().engine, meter_, log_, host_.node()->peers().members.self());
     modules_->stop_check->test_disk_with([&disk](Instant moment) { return disk.confirms(moment); });
 }
 

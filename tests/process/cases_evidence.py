@@ -25,12 +25,28 @@ int fsync(int file) { hang(); return syscall(SYS_fsync, file); }
 """
 
 
-def hanging_disk(workspace):
+HUNG_FLUSHES = """
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int fdatasync(int file) {
+    char link[64], name[4096] = "";
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    if (readlink(link, name, sizeof name - 1) > 0 && strstr(name, "/engine/table-") != NULL)
+        while (access(getenv("HANG_WHILE"), F_OK) == 0) usleep(50000);
+    return syscall(SYS_fdatasync, file);
+}
+"""
+
+
+def hanging_disk(workspace, source=HUNG_DISK):
     """Returns the environment of a node whose syncs block for as long as the workspace has a file called `hang`."""
     if shutil.which("cc") is None or SANITIZER != "none":
         raise unittest.SkipTest("a hung disk is played by a library, which needs cc and a build without sanitizers")
     library = workspace.file("hang.so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, workspace.file("hang.c", HUNG_DISK)], check=True)
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, workspace.file("hang.c", source)], check=True)
     return {"LD_PRELOAD": library, "HANG_WHILE": workspace.file("hang")}
 
 
@@ -73,6 +89,35 @@ class HungDisk(WithWorkspace):
         os.remove(self.workspace.file("hang"))
         wait_until("the end of rebalancing", lambda: not cli.json("cluster", "status")[1]["plan"])
         self.wait_healthy(cluster.daemons[0])
+
+
+class WriteSlowdown(WithWorkspace):
+    def test_other_nodes_report_a_write_slowdown_instead_of_blaming_the_disk(self):
+        cluster = Cluster(self.workspace, 3, partitioner__equal_partitions__partitions="16",
+                          storage_engine__lsm__memtable_bytes="64KiB", storage_engine__lsm__frozen_max=20)
+        first, _, behind = cluster.daemons
+        behind.environment.update(hanging_disk(self.workspace, HUNG_FLUSHES))
+        cluster.start()
+        self.workspace.file("hang", "")
+        with Store(first.client_port) as store:
+            def put(key, value):
+                options = RequestOptions(consistency=Consistency(level=constants.LEVEL_ALL))
+                store.put(PutRequest(table="default", key=key, value=value, overwrite=True, options=options))
+
+            for number in range(1000):
+                put(b"key %d" % number, os.urandom(4000))
+                if number % 10 == 0 and metrics(behind)["ashlar_lsm_write_slowdown_percent", ""] >= 70:
+                    break
+            self.wait_warning(first, "n3 is delaying writes until its flushes and compactions catch up")
+
+            def names_the_slowdown():
+                for _ in range(3):
+                    put(b"small", b"v")
+                return [row for row in Cli(first).json("slow")[1]["groups"] if row["waited_for"] == "write slowdown on n3"]
+            row = wait_until("the cause in the report", names_the_slowdown)[0]
+        self.assertEqual((row["cause"], row["node"], row["from_node"]), ("queue", "n3", ""))
+        os.remove(self.workspace.file("hang"))
+        self.wait_healthy(first)
 
 
 class StatusWarnings(WithWorkspace):

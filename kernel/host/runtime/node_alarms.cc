@@ -12,6 +12,9 @@ namespace {
 /// Checks run once a second. A probe starts every 2 checks and counts as hung after 5, so detection takes up to 7 s.
 constexpr int checks_between_probes = 2, checks_until_hung = 5;
 constexpr int checks_after_refusal = 10;
+/// At this slowdown, writes are delayed by about 5 ms. The alarm outlasts a short recovery, so that it does not flap.
+constexpr std::uint32_t alarming_slowdown_percent = 30;
+constexpr int checks_after_slowdown = 5;
 
 constexpr std::uint32_t alarm_bit(wire::Alarm alarm, bool is_raised) {
     return is_raised ? static_cast<std::uint32_t>(alarm) : 0;
@@ -19,8 +22,10 @@ constexpr std::uint32_t alarm_bit(wire::Alarm alarm, bool is_raised) {
 
 }  // namespace
 
-NodeAlarms::NodeAlarms(Reactor& reactor, DiskProbe& disk, Meter& meter, Log& log, wire::RosterEntry& self)
+NodeAlarms::NodeAlarms(Reactor& reactor, DiskProbe& disk, const StorageEngine& engine, Meter& meter, Log& log,
+                       wire::RosterEntry& self)
     : disk_(disk),
+      engine_(engine),
       log_(log),
       self_(self),
       hung_(meter.metric("ashlar_disk_hung", "1 if a sync on the data disk has not completed for 5 s, otherwise 0.")),
@@ -41,7 +46,8 @@ void NodeAlarms::check() {
     if (!hangs && self_.has(wire::Alarm::disk_hangs)) log_.write(LogLevel::info, "the data disk completes syncs again");
     hung_.set(hangs ? 1 : 0);
     self_.alarms = alarm_bit(wire::Alarm::reported, true) | alarm_bit(wire::Alarm::disk_hangs, hangs) |
-                   alarm_bit(wire::Alarm::connections_full, refuses_clients());
+                   alarm_bit(wire::Alarm::connections_full, refuses_clients()) |
+                   alarm_bit(wire::Alarm{8}, delays_writes());
     timer_.after(seconds(1), [this] { check(); });
 }
 
@@ -62,6 +68,16 @@ bool NodeAlarms::refuses_clients() {
     else if (checks_until_refusal_expires_ > 0)
         --checks_until_refusal_expires_;
     return checks_until_refusal_expires_ > 0;
+}
+
+bool NodeAlarms::delays_writes() {
+    EngineHealth health;
+    engine_.health(health);
+    if (health.write_slowdown_percent >= alarming_slowdown_percent)
+        checks_until_slowdown_expires_ = checks_after_slowdown;
+    else if (checks_until_slowdown_expires_ > 0)
+        --checks_until_slowdown_expires_;
+    return checks_until_slowdown_expires_ > 0;
 }
 
 }  // namespace ashlar::host

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "ashlar/host.h"
+#include "ashlar/storage_engine.h"
 #include "host/event_loop/timer.h"
 #include "host/runtime/disk_probe.h"
 #include "wire/roster_entry.h"
@@ -14,14 +15,17 @@ namespace ashlar::host {
 class NodeAlarms {
 public:
     /// All arguments must outlive this object. `self` is the entry that the node gossips.
-    NodeAlarms(Reactor& reactor, DiskProbe& disk, Meter& meter, Log& log, wire::RosterEntry& self);
+    NodeAlarms(Reactor& reactor, DiskProbe& disk, const StorageEngine& engine, Meter& meter, Log& log,
+               wire::RosterEntry& self);
 
 private:
     void check();
     bool disk_hangs();
     bool refuses_clients();
+    bool delays_writes();
 
     DiskProbe& disk_;
+    const StorageEngine& engine_;
     Log& log_;
     wire::RosterEntry& self_;
     Meter::Counter& hung_;
@@ -32,6 +36,7 @@ private:
     int checks_since_probe_ = 0;
     std::int64_t refusals_seen_ = 0;
     int checks_until_refusal_expires_ = 0;
+    int checks_until_slowdown_expires_ = 0;
 };
 
 }  // namespace ashlar::host
