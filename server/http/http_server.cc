@@ -17,8 +17,6 @@ namespace {
 
 constexpr Duration tick_each = milliseconds(250);
 constexpr Duration admit_retry = milliseconds(10);
-/// Bodies up to this size are accepted even if the buffer budget is used up.
-constexpr std::size_t always_affordable_bytes = 16 * 1024;
 
 }  // namespace
 
@@ -111,7 +109,7 @@ View HttpServer::date() {
 /// body alone may always be as large as the limit on its size allows.
 bool HttpServer::charge_body(std::size_t& charged, std::size_t bytes) {
     const std::size_t others = charged_ - charged;
-    if (gate_ && bytes > always_affordable_bytes &&
+    if (gate_ && bytes > HttpGate::always_affordable_bytes &&
         (gate_->buffers.met() || (others != 0 && others + bytes > gate_->buffers.limit / 2)))
         return false;
     charge_response(charged, bytes);

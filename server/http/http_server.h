@@ -47,6 +47,9 @@ struct HttpLimits {
 
 /// Replaces the rules for pages, under which clients are identified by certificates and may POST only under /api/.
 struct HttpGate {
+    /// Request bodies and responses up to this size are allowed even if the buffer budget is used up.
+    static constexpr std::size_t always_affordable_bytes = 16 * 1024;
+
     /// Sees each request before its body is read, and returns a response to reject it. The user belongs to the
     /// connection, and only this function sets it.
     std::function<std::optional<HttpResponse>(const HttpRequest&, port::User&)> admit;

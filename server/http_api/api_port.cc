@@ -2,12 +2,11 @@
 
 #include <strings.h>
 
-#include "features/feed/refused_waits.h"
 #include "host/api/listener.h"
 #include "kit/text.h"
 #include "node/interfaces.h"
+#include "server/http_api/fitted_reply.h"
 #include "server/http_api/openapi.h"
-#include "server/http_api/response_size.h"
 #include "server/tokens/misplaced_tokens.h"
 
 namespace ashlar::server {
@@ -18,10 +17,6 @@ constexpr View openapi_path = "/v1/openapi.json";
 constexpr std::size_t api_header_bytes = 16'384;
 constexpr std::size_t user_agent_bytes_max = 64;
 constexpr Duration last_responses_patience = seconds(5);
-/// Batches and pages are kept to this size, unless a single entry is larger.
-constexpr std::size_t batch_response_bytes = 16 << 20;
-/// Responses up to this size are sent even if the buffer budget is used up.
-constexpr std::size_t small_response_bytes = 16 << 10;
 constexpr View catching_up = "this node is still checking that its list of tokens is up to date";
 
 HttpLimits api_limits(const host::Config& config) {
@@ -83,10 +78,10 @@ ApiPort::ApiPort(const NodeInfo& node, host::Reactor& reactor, Meter& meter, hos
     : node_(node),
       reactor_(reactor),
       buffers_(buffers),
-      meter_(meter),
       pending_(calls),
       sink_(sink),
       metadata_(node, reactor),
+      waiters_(meter),
       calls_(calls, sink) {
     if (!node.setup.api) return;
     server_.emplace(
@@ -153,7 +148,7 @@ std::optional<HttpResponse> ApiPort::admit(const HttpRequest& request, port::Use
     // The node would quote the name in its audit log.
     if (contains_token(route->table))
         return api_failure(failure_before_node(fail(Code::not_found, "the path has a token in place of a table name")));
-    if (request.user_agent != user.library) {
+    if (request.user_agent.substr(0, user_agent_bytes_max) != user.library) {
         const std::string agent = redact_tokens(request.user_agent).substr(0, user_agent_bytes_max);
         if (std::exchange(user.library, agent) != agent) user.client_number = 0;
     }
@@ -192,8 +187,13 @@ void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, cons
     decoded.options.traceparent = request.traceparent;
     Result<void> verdict = decode_api_request(route, without_byte_order_mark(request.body), batch_items_, decoded);
     if (verdict) verdict = host::apply_options(decoded.options, deadlines_, now, asked);
-    const bool waits = decoded.following.wait.us != 0;
-    if (verdict && waits) verdict = add_waiter(request.user->address);
+    std::shared_ptr<Waiter> waiter;
+    if (verdict && decoded.following.wait.us != 0) {
+        if (auto acquired = waiters_.acquire(request.user->address, server_->limits()))
+            waiter = std::move(*acquired);
+        else
+            verdict = acquired.error();
+    }
     if (!verdict) {
         pending_.requests().answered(asked.call, asked.consistency.level, host::result_of(verdict.error().code), now);
         return answer(api_failure(failure_before_node(verdict.error())));
@@ -209,100 +209,47 @@ void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, cons
                   asked.consistency.level,
                   Instant{now.us - asked.unread.us},
                   page_limit,
-                  waits ? std::make_shared<Waiter>() : nullptr};
-    if (waits)
-        *request.on_abandoned = [this, waiter = open.waiter, user = request.user] {
+                  waiter};
+    if (waiter)
+        *request.on_abandoned = [this, waiter] {
             waiter->is_abandoned = true;
-            remove_waiter(*waiter, user->address);
+            waiters_.release(*waiter);
         };
     calls_.ask(asked, [this, open = std::move(open)](const NodeCalls::Told& told) { finish_call(open, told); });
 }
 
 void ApiPort::finish_call(const OpenCall& open, const NodeCalls::Told& told) {
-    const port::User& user = *open.request->user;
     if (open.waiter) {
         if (open.waiter->is_abandoned) return;
-        remove_waiter(*open.waiter, user.address);
+        waiters_.release(*open.waiter);
     }
     if (const auto* failure = std::get_if<const port::Failure*>(&told))
         return respond(open, api_failure(**failure, open.asked), host::result_of((*failure)->error.code));
-    if (open.waiter && !node_.tokens->is_still_valid(sink_.now(), user))
+    if (open.waiter && !node_.tokens->is_still_valid(sink_.now(), *open.request->user))
         return respond(open, api_rejection(401, "the token expired or was revoked while the call was waiting"),
                        host::result_of(Code::not_authorized));
     send_reply(open, *std::get<const port::Reply*>(told));
 }
 
-std::size_t ApiPort::response_bytes_max() const {
-    return std::min(batch_response_bytes, buffers_.limit / 2);
-}
-
-/// Checks the size of a read's response before encoding it, because a response that has begun is never cut off.
 void ApiPort::send_reply(const OpenCall& open, const port::Reply& reply) {
-    port::Reply sent = reply;
-    std::size_t bytes = encoded_bytes(sent);
-    port::Failure left_out;
-    std::vector<port::ReplyItem> items;
-    const bool is_page = open.call == port::Call::scan || open.call == port::Call::changes;
-    if (bytes > response_bytes_max()) {
-        if (is_page && ask_for_shorter_page(open, reply)) return;
-        if (open.call == port::Call::multi_get) {
-            left_out.error = fail(Code::overloaded, "the response is too large: request fewer keys at once");
-            items = fit_batch(reply.items, response_bytes_max(), left_out);
-            sent.items = items;
-            bytes = encoded_bytes(sent);
-        }
-    }
-    // An entry that is larger than half of the budget is sent if that half is free, so that it remains readable.
-    const bool fits =
-        bytes <= small_response_bytes || buffers_.used + std::min(bytes, buffers_.limit / 2) <= buffers_.limit;
-    if (fits || !(is_page || open.call == port::Call::get || open.call == port::Call::multi_get))
-        return respond(open, api_reply(sent, open.asked, bytes), host::result_of_all(sent));
-    const Error error = fail(Code::overloaded, kit::text("the node has no memory for a response of ", bytes,
-                                                         " bytes at the moment (limits.buffer_bytes): try again"));
-    respond(open, api_failure(failure_before_node(error)), host::result_of(error.code));
+    const FittedReply fitted(open.call, reply, buffers_);
+    if (const auto limit = fitted.shorter_page_limit(open.page_limit)) return ask_for_shorter_page(open, *limit);
+    if (const auto room = fitted.check_room(); !room)
+        return respond(open, api_failure(failure_before_node(room.error())), host::result_of(room.error().code));
+    respond(open, api_reply(fitted.reply(), open.asked, fitted.bytes()), host::result_of_all(fitted.reply()));
 }
 
-/// Repeats the call with a lower limit, because only the node can say where a shorter page ends. The limit is at least
-/// halved each time. Returns false if the page cannot be shorter.
-bool ApiPort::ask_for_shorter_page(const OpenCall& open, const port::Reply& reply) {
-    if (reply.items.size() <= 1 || open.page_limit == 1) return false;
-    std::size_t limit = count_fitting_entries(reply.items, response_bytes_max());
-    if (open.page_limit != 0) limit = std::min<std::size_t>(limit, open.page_limit / 2);
+/// Repeats the call with a lower limit, because only the node can say where a shorter page ends.
+void ApiPort::ask_for_shorter_page(const OpenCall& open, std::uint32_t limit) {
     reactor_.post([this, open, limit] {
-        if (open.waiter && open.waiter->is_abandoned) return;
-        serve_call(open.route, *open.request, open.answer, static_cast<std::uint32_t>(std::max<std::size_t>(limit, 1)));
+        if (!open.waiter || !open.waiter->is_abandoned) serve_call(open.route, *open.request, open.answer, limit);
     });
-    return true;
 }
 
 void ApiPort::respond(const OpenCall& open, HttpResponse response, host::RequestResult result) {
     pending_.requests().answered(open.call, open.level, result, open.began);
     response.is_last = stopping_();
     open.answer(response);
-}
-
-/// A waiting connection is never idle and so cannot be evicted. An eighth of the connections is kept for other calls.
-Result<void> ApiPort::add_waiter(const std::string& address) {
-    const auto is_at_limit = [](std::size_t count, std::size_t limit) { return count >= limit - limit / 8; };
-    const auto known = waiters_by_address_.find(address);
-    const std::size_t from_there = known == waiters_by_address_.end() ? 0 : known->second;
-    const bool is_full = is_at_limit(waiters_, server_->limits().connections);
-    if (is_full || is_at_limit(from_there, server_->limits().connections_per_address)) {
-        feed::refused_waits(meter_).add();
-        return fail(Code::overloaded,
-                    kit::text(is_full ? waiters_ : from_there, " followers", is_full ? "" : " from this address",
-                              " are already waiting, and the rest of limits.",
-                              is_full ? "connections" : "connections_per_address", " is kept for other requests"));
-    }
-    ++waiters_;
-    ++waiters_by_address_[address];
-    return {};
-}
-
-void ApiPort::remove_waiter(Waiter& waiter, const std::string& address) {
-    if (!std::exchange(waiter.has_slot, false)) return;
-    --waiters_;
-    if (--waiters_by_address_[address] == 0) waiters_by_address_.erase(address);
 }
 
 }  // namespace ashlar::server

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +14,7 @@
 #include "server/http_api/api_request.h"
 #include "server/http_api/api_response.h"
 #include "server/http_api/metadata_watch.h"
+#include "server/http_api/waiter_slots.h"
 #include "server/monitoring/node_pages.h"
 
 namespace ashlar::server {
@@ -40,11 +40,6 @@ public:
     std::string ready_text() const { return at_.empty() ? std::string() : " api " + at_; }
 
 private:
-    /// A call that is waiting for changes. The node keeps an abandoned one until its wait ends, within `limits.waits`.
-    struct Waiter {
-        bool has_slot = true;
-        bool is_abandoned = false;
-    };
     /// A call that the node is working on. `answer` keeps the connection alive, which owns the request and its user.
     struct OpenCall {
         ApiRoute route;
@@ -55,7 +50,7 @@ private:
         Level level;
         Instant began;
         std::uint32_t page_limit;
-        std::shared_ptr<Waiter> waiter;
+        std::shared_ptr<Waiter> waiter;  ///< Null unless the call may wait for a write.
     };
 
     std::optional<HttpResponse> admit(const HttpRequest& request, port::User& user);
@@ -66,16 +61,12 @@ private:
                     std::uint32_t page_limit = 0);
     void finish_call(const OpenCall& open, const NodeCalls::Told& told);
     void send_reply(const OpenCall& open, const port::Reply& reply);
-    bool ask_for_shorter_page(const OpenCall& open, const port::Reply& reply);
+    void ask_for_shorter_page(const OpenCall& open, std::uint32_t limit);
     void respond(const OpenCall& open, HttpResponse response, host::RequestResult result);
-    std::size_t response_bytes_max() const;
-    Result<void> add_waiter(const std::string& address);
-    void remove_waiter(Waiter& waiter, const std::string& address);
 
     const NodeInfo& node_;
     host::Reactor& reactor_;
     host::BufferBudget& buffers_;
-    Meter& meter_;
     host::PendingCalls& pending_;
     host::EventSink& sink_;
     host::DeadlineRules deadlines_;
@@ -83,10 +74,8 @@ private:
     std::function<bool()> stopping_;
     std::optional<NodePages> pages_;
     MetadataWatch metadata_;
-    /// The calls of `changes` that may be waiting for a write, in total and by address.
-    std::size_t waiters_ = 0;
-    std::map<std::string, std::size_t> waiters_by_address_;
-    std::optional<HttpServer> server_;  ///< Its destructor removes waiters, so it is declared after them.
+    WaiterSlots waiters_;
+    std::optional<HttpServer> server_;  ///< Its destructor releases the waiters' slots, so it is declared after them.
     NodeCalls calls_;
     std::string at_;
 };
