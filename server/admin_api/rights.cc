@@ -3,23 +3,22 @@
 #include "kit/quoted_name.h"
 #include "kit/setting_text.h"
 #include "server/admin_api/confirmation.h"
+#include "server/admin_api/decode_settings.h"
 #include "server/admin_api/method_kinds.h"
-#include "server/tokens/misplaced_tokens.h"
-#include "server/tokens/token_entry.h"
 #include "setting_facts.h"
 
 namespace ashlar::server {
 namespace {
 
 Result<port::AdminCall> set_cluster_call(const thrift::SetClusterRequest& asked) {
-    port::AlterCluster out{texts_of(asked.settings), {}, asked.anyway};
-    for (const thrift::TableSettings& table : asked.tables) out.tables[table.name] = texts_of(table.settings);
-    // Check this before the call reaches the audit log, so that a secret that was sent by mistake is not logged.
-    if (const auto tokens = out.settings.find("tokens"); tokens != out.settings.end())
-        if (auto good = check_token_edit(tokens->second); !good) return good.error();
-    if (auto good = check_no_tokens(out.settings); !good) return good.error();
-    for (const auto& [table, settings] : out.tables)
-        if (auto good = check_no_tokens(settings); !good) return good.error();
+    auto settings = decode_settings(asked.settings);
+    if (!settings) return settings.error();
+    port::AlterCluster out{std::move(*settings), {}, asked.anyway};
+    for (const thrift::TableSettings& table : asked.tables) {
+        auto of_table = decode_settings(table.settings);
+        if (!of_table) return of_table.error();
+        out.tables[table.name] = std::move(*of_table);
+    }
     return port::AdminCall(std::move(out));
 }
 

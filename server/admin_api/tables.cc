@@ -6,8 +6,8 @@
 #include "host/thrift/request_options.h"
 #include "kit/setting_text.h"
 #include "server/admin_api/confirmation.h"
+#include "server/admin_api/decode_settings.h"
 #include "server/admin_api/method_kinds.h"
-#include "server/tokens/misplaced_tokens.h"
 #include "setting_facts.h"
 
 namespace ashlar::server {
@@ -102,11 +102,11 @@ Result<port::AdminCall> alter_call(const thrift::CreateTableRequest& asked) {
 }
 
 Result<port::AdminCall> set_table_call(const thrift::SetTableRequest& asked) {
-    if (auto good = check_no_tokens(texts_of(asked.settings)); !good) return good.error();
-    if (!asked.create) return port::AdminCall(port::AlterTable{asked.name, texts_of(asked.settings), asked.anyway});
+    const auto settings = decode_settings(asked.settings);
+    if (!settings) return settings.error();
+    if (!asked.create) return port::AdminCall(port::AlterTable{asked.name, *settings, asked.anyway});
     port::CreateTable out{{kit::unsaid_table(), {}, asked.name}};
-    if (auto taken = kit::apply_texts(kit::table_settings, texts_of(asked.settings), out.table); !taken)
-        return taken.error();
+    if (auto taken = kit::apply_texts(kit::table_settings, *settings, out.table); !taken) return taken.error();
     return port::AdminCall(std::move(out));
 }
 

@@ -3,10 +3,8 @@
 
 #include <strings.h>
 
-#include <algorithm>
 #include <string>
 
-#include "kit/setting_text.h"
 #include "server/tokens/token_entry.h"
 
 namespace ashlar::server {
@@ -39,14 +37,6 @@ inline std::string redact_tokens(View text) {
         text.remove_prefix(before + digits.size());
     }
     return out.append(text);
-}
-
-/// Rejects settings that contain a token. Call it before they can reach the audit log or the cluster metadata.
-inline Result<void> check_no_tokens(const kit::SettingTexts& settings) {
-    if (std::ranges::none_of(settings, [](const auto& one) { return contains_token(one.second); })) return {};
-    return fail(Code::invalid_request,
-                "a token was given in place of a name. Permissions belong to the token's user, which `ashlar token "
-                "list` shows. To revoke a token, use `ashlar token revoke`");
 }
 
 }  // namespace ashlar::server

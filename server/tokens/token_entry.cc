@@ -57,7 +57,7 @@ bool is_token_id(View text) {
 }
 
 bool is_token_user(View name) {
-    return kit::is_name(name) && name.size() <= token_user_bytes_max && kit::is_utf8(name) && !is_token_secret(name);
+    return kit::is_name(name) && name.size() <= token_user_bytes_max && kit::is_utf8(name);
 }
 
 std::optional<TokenEntry> TokenEntry::parse(View entry) {

@@ -150,7 +150,8 @@ class OneNode(WithTokens):
     def test_mistakes_change_nothing_and_never_repeat_a_secret(self):
         daemon = self.node()
         token = self.create(daemon, "shop")
-        for words, code, reason in ((["create", token], 2, "not a token"), (["create", "a,b"], 2, "no comma"), (["create", "u" * 181], 2, "180 bytes"),
+        for words, code, reason in ((["create", token], 2, "not a token"), (["create", "Bearer " + token], 2, "not a token"),
+                                    (["create", "a,b"], 2, "no comma"), (["create", "u" * 181], 2, "180 bytes"),
                                     (["create", "shop", "--days", "0"], 2, "--days"), (["revoke", token[:-1]], 2, "16 hexadecimal digits"),
                                     (["revoke", "-"], 2, "contains no token"), (["revoke", id_of(token), made_up(1)], 5, "nothing was revoked")):
             with self.subTest(words):
@@ -158,10 +159,11 @@ class OneNode(WithTokens):
                 self.assertIn(reason, output)
                 self.assertNotIn(token[:-1], output)
         self.run_cli(daemon, "cluster", "alter", "--no-tokens", code=2)
-        with self.assertRaises(StoreError) as refused:
-            set_cluster(daemon, tokens="+" + token)
-        self.assertIn("HASH:EXPIRY:USER", refused.exception.detail)
-        self.assertNotIn(token, refused.exception.detail)
+        for entry, reason in (token, "HASH:EXPIRY:USER"), ("%s:1900000000:%s" % (hash_of(made_up(1)), token), "in place of a name"):
+            with self.assertRaises(StoreError) as refused:
+                set_cluster(daemon, tokens="+" + entry)
+            self.assertIn(reason, refused.exception.detail)
+            self.assertNotIn(token, refused.exception.detail)
         for wrong, reason in (token[:-1], "malformed"), (hash_of(token), "malformed"), ("ashlar_" + hash_of(token), "not known"):
             with connect(daemon) as api:
                 self.assert_rejected(api, wrong, reason)
