@@ -168,7 +168,12 @@ Result<void> ApiPort::authenticate(View secret, port::User& user) {
 }
 
 HttpResponse ApiPort::open_page(View path) {
-    if (path == openapi_path) return {200, std::string(openapi_json), json_content_type};
+    if (path == openapi_path) {
+        // Clients without a token must not be able to fill the budget with responses that they never read.
+        if (buffers_.used > buffers_.limit / 4)
+            return api_rejection(429, "the node is short of memory for responses (limits.buffer_bytes): try again");
+        return {200, std::string(openapi_json), json_content_type};
+    }
     HttpResponse page = pages_->page(path);
     if (page.status == 200 && metadata_.is_catching_up()) return {503, kit::text("not ready: ", catching_up, "\n")};
     return page;

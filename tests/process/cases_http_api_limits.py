@@ -5,6 +5,7 @@ import socket
 
 from harness import PATIENCE_S, wait_until
 from http_api import ApiNode, read_response, request_head, succeed
+from monitoring import ask
 
 MIB = 1 << 20
 NULS = "\0" * 10_000  # This takes 60,000 bytes in JSON.
@@ -64,5 +65,7 @@ class FullBudget(ApiNode):
         self.assert_refused(refusal, 429, "overloaded", "limits.buffer_bytes")
         self.assertTrue(refusal.body["retry_safe"])
         self.api.ok("default", "get", key="missing")
+        self.assertEqual([ask(self.daemon.api_port, path)[0] for path in ("/v1/openapi.json", "/ready")], [429, 200])
         self.assertEqual([len(read_response(reader).body["items"]) for reader in readers], [1024] * 2)
         self.api.ok("default", "get_many", keys=["nuls"] * 1024)
+        self.assertEqual(ask(self.daemon.api_port, "/v1/openapi.json")[0], 200)
