@@ -7,18 +7,16 @@
 namespace ashlar::server {
 namespace {
 
-constexpr Duration patience_with_members = seconds(5), metadata_poll_interval = milliseconds(100);
+constexpr Duration metadata_poll_interval = milliseconds(100);
+/// The wait for silent members is counted in polls, because the node cannot hear them while its event loop is stalled.
+constexpr int polls_for_silent_members = 50;
 
 }  // namespace
-
-void MetadataWatch::start() {
-    waits_until_ = reactor_.now().steady + patience_with_members;
-    poll();
-}
 
 /// Without polling, the first call might come much later, during a routine change of epoch, and be rejected.
 void MetadataWatch::poll() {
     timer_.after(metadata_poll_interval, [this] {
+        polls_ = std::min(polls_ + 1, polls_for_silent_members);
         if (is_catching_up()) poll();
     });
 }
@@ -26,7 +24,7 @@ void MetadataWatch::poll() {
 bool MetadataWatch::is_catching_up() {
     if (has_caught_up_) return false;
     has_caught_up_ = node_.node->guard().agreed().epoch().value != 0 && !knows_newer_epoch() &&
-                     (has_heard_all_members() || waits_until_ <= reactor_.now().steady);
+                     (has_heard_all_members() || polls_ == polls_for_silent_members);
     return !has_caught_up_;
 }
 

@@ -10,10 +10,10 @@ namespace ashlar::server {
 class MetadataWatch {
 public:
     /// The arguments must outlive this object.
-    MetadataWatch(const NodeInfo& node, host::Reactor& reactor) : node_(node), reactor_(reactor), timer_(reactor) {}
+    MetadataWatch(const NodeInfo& node, host::Reactor& reactor) : node_(node), timer_(reactor) {}
 
     /// Call this when the node begins to serve requests.
-    void start();
+    void start() { poll(); }
     /// Whether the node has yet to hear from the other members, or to fetch what it has missed. A node that is cut off
     /// stops waiting after a few seconds. Once false, the result stays false, so later epochs interrupt nothing.
     bool is_catching_up();
@@ -25,9 +25,8 @@ private:
     bool has_heard_all_members() const;
 
     const NodeInfo& node_;
-    host::Reactor& reactor_;
     host::Timer timer_;
-    Instant waits_until_;
+    int polls_ = 0;
     bool has_caught_up_ = false;
 };
 

@@ -324,7 +324,12 @@ class SeveralNodes(WithTokens):
 
         cluster.kill(0)
         alone = cluster.daemons[0].start()
+        alone.process.send_signal(signal.SIGSTOP)
         with contextlib.closing(Api(alone.api_port, latest)) as api:
+            api.send("default", "get", {"key": "k"})
+            time.sleep(5.5)  # A stall must not use up the five seconds in which the node listens for the other members.
+            alone.process.send_signal(signal.SIGCONT)
+            self.assertIn("list of tokens", api.receive().body["message"])
             wait_until("a node that is cut off to stop waiting",
                        lambda: api.call("default", "get", {"key": "k", "consistency": "one"}).status == 200)
 
