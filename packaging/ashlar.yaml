@@ -4,6 +4,7 @@
 # By default the node runs on its own and listens only on loopback. To form a cluster, set cluster.name, cluster.seeds,
 # cluster.initial_size, node.name and the listen addresses before the first start.
 #
-# To enable the HTTP API, set listen.api to an address such as 127.0.0.1:7316, restart the node, and run `ashlar token create USER`.
+# To enable the HTTP API, set listen.api to 127.0.0.1:7316, restart the node, and run `ashlar token create USER`. An address
+# other than loopback needs TLS.
 node:
   data_directory: /var/lib/ashlar

@@ -16,6 +16,7 @@ import container
 import docker_engine
 from container import Container
 from harness import ROOT, Cli, Workspace, command_again, manual_section, wait_until
+from http_api import put_and_get_with_curl
 from network import Network
 
 MEBIBYTE = 1 << 20
@@ -118,6 +119,14 @@ class Image(unittest.TestCase):
                 self.ok(node, "ashlar", "put", "greeting", "good morning")
                 self.ok(node, *self.image["Healthcheck"]["Test"][1:])
                 self.assertEqual(node.stop(), (0, ""))
+
+    def test_the_variable_from_the_manual_enables_the_http_api_on_an_exposed_port(self):
+        address, port = re.search(r"`ASHLAR_LISTEN_API=(\S+:(\d+))`", manual_section("install", "Run in containers")).groups()
+        self.assertIn(port + "/tcp", self.image["ExposedPorts"])
+        node = self.container(ASHLAR_LISTEN_API=address).start().wait_ready()
+        token = command_again(lambda: node("ashlar", "token", "create", "shop")).stdout.strip()
+        self.assertEqual(put_and_get_with_curl(node.first, "http://127.0.0.1:" + port, token), "tea")
+        self.assertEqual(node.stop(), (0, ""))
 
     def test_any_user_can_run_the_image(self):
         node = self.container(user="1234:0")

@@ -15,7 +15,8 @@ import unittest
 import machine
 import roots
 from client import *  # noqa: F403
-from harness import ROOT, Workspace, clean_environment, manual_section, wait_until
+from harness import ROOT, Workspace, clean_environment, command_again, manual_section, wait_until
+from http_api import put_and_get_with_curl
 from offer import Offer
 from patient_client import Client
 from roots import PACKAGES, RELEASED, Root, debs, field, needed, run
@@ -203,6 +204,20 @@ class Service(Packages):
         booted("dpkg", "--remove", "ashlar-server")
         self.assertNotEqual(booted("systemctl", "is-active", "ashlard").stdout, "active\n")
         self.assertEqual(self.install(booted), "active", "anew, with the data and configuration that stayed")
+
+    def test_the_service_serves_the_http_api_once_it_is_enabled_as_the_manual_says(self):
+        booted = self.boot()
+        self.assertEqual(self.install(booted), "active")
+        address = re.search(r"set `listen.api` to `(\S+)`", manual_section("http_api", "The HTTP API"))[1]
+        with self.assertRaisesRegex(AssertionError, "Failed to connect"):
+            put_and_get_with_curl(booted.first, "http://" + address, "none")
+
+        booted.write("/etc/ashlar/conf.d/api.yaml", "listen: {api: '%s'}\n" % address)
+        for command in ("systemctl", "restart", "ashlard"), ("ashlar", "token", "create", "shop"):
+            done = command_again(lambda: booted(*command))
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(put_and_get_with_curl(booted.first, "http://" + address, done.stdout.strip()), "tea")
+        self.assertEqual(booted("ashlar", "get", "ann").stdout, "tea")
 
     def test_a_masked_service_is_not_started_by_the_installation(self):
         booted = self.boot()

@@ -94,6 +94,19 @@ def read_response(connection):
     return Response(answer.status, answer.headers, json.loads(answer.read()))
 
 
+def put_and_get_with_curl(pid, url, token):
+    """Writes the value "tea" with curl in the network namespace of a process, and returns the value that curl then reads."""
+    def call(name, **fields):
+        done = subprocess.run(["nsenter", "--target", pid, "--net", "curl", "--silent", "--show-error", "--fail-with-body", "--noproxy", "*",
+                               "--retry", "5", "--oauth2-bearer", token, "--json", json.dumps(fields), url + "/v1/tables/default/" + name],
+                              text=True, capture_output=True, timeout=PATIENCE_S)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return json.loads(done.stdout.splitlines()[-1])
+
+    call("put", key="ann", value="tea")
+    return call("get", key="ann")["value"]
+
+
 class ApiNode(unittest.TestCase):
     """Cases that share one node with the API, a token for the user `shop`, and the serial table `counters`."""
 
