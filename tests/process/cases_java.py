@@ -121,6 +121,20 @@ class Tls(Java):
         refusal = self.connect(self.start_program()).ask("get", table="default", key="cup", fails="rejected")
         self.assertTrue(refusal["not_authorized"] and "ashlar cert client" in refusal["detail"], refusal)
 
+    def test_revoking_the_previous_certificate_after_a_renewal_fails_no_call(self):
+        for words in "init", "node n1", "client app":
+            self.run_command(ASHLAR, "cert", *words.split(), "--dir", "keys")
+        self.start_secure_node("keys/node-n1.pem")
+        operator = {"ASHLAR_ADMIN": self.node.admin_endpoint, "ASHLAR_TLS_DIR": self.workspace.file("keys/client-admin")}
+        program = self.connect(self.start_program(), tls=self.workspace.file("keys/client-app"))
+        self.check_served(program)
+        for words in "renew app", "revoke app --older":
+            self.run_command(ASHLAR, "cert", *words.split(), "--dir", "keys", **operator)
+        for _ in range(3):
+            self.assertTrue(program.ask("get", table="default", key="cup")["exists"])
+        self.run_command(ASHLAR, "cert", "revoke", "app", "--dir", "keys", **operator)
+        self.assertIn("has been revoked", program.ask("get", table="default", key="cup", fails="rejected")["detail"])
+
     @unittest.skipUnless(shutil.which("openssl"), "there is no openssl command here")
     def test_the_key_formats_of_cert_manager_are_read_and_the_host_name_is_verified(self):
         def issue(name, new_key, subject):

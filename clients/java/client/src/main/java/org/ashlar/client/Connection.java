@@ -44,6 +44,7 @@ final class Connection {
     final WireWriter request = new WireWriter();
     Hello hello;
     long lastUsed;
+    boolean isFromPool;
     private final Background background;
     private final SocketChannel channel;
     private final byte[] buffer = new byte[BUFFER_BYTES];

@@ -148,6 +148,10 @@ final class Dispatch {
             if (response != null && client.ringFetcher.isNeeded(response.epoch)) {
                 client.ringFetcher.fetch(deadline, connection, response.epoch);
             }
+            // A connection keeps the certificate with which it was opened, and a new connection may present a renewed one.
+            if (response == null && connection.isFromPool && reply.error().isAboutRevokedCertificate()) {
+                throw new AttemptFailure(AttemptFailure.Kind.REROUTE, reply.error().detail());
+            }
             isReusable = true;
             if (response == null) {
                 throw AttemptFailure.refused(reply.error());

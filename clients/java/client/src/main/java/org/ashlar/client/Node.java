@@ -70,6 +70,7 @@ final class Node {
         for (Connection connection; (connection = pollIdle()) != null;) {
             long unused = Time.now() - connection.lastUsed;
             if (unused < UNCHECKED_IDLE || unused < MAX_IDLE && connection.isAlive()) {
+                connection.isFromPool = true;
                 return connection;
             }
             discard(connection);
