@@ -43,6 +43,10 @@ record SessionChanges(SessionValues before, SessionValues after, Set<String> ass
         return new SessionValues(fields);
     }
 
+    boolean hasRemovals() {
+        return before.fields().keySet().stream().anyMatch(this::removes);
+    }
+
     private boolean removes(String name) {
         return before.has(name) && !after.has(name);
     }

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.ashlar.client.AshlarException;
 import org.ashlar.client.Entry;
 import org.ashlar.client.ErrorCode;
+import org.ashlar.client.OutcomeUnknownException;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Table;
 import org.ashlar.client.UnavailableException;
@@ -49,6 +50,11 @@ final class SessionTable {
 
     static SessionRecord recordOf(Entry<SessionRecord> entry) {
         return entry.orElse(SessionRecord.ABSENT);
+    }
+
+    /** The head of such a session is incomplete by itself. */
+    static boolean isStoredInParts(Entry<SessionRecord> entry) {
+        return entry.siblings().stream().anyMatch(SessionRecord::isIncomplete);
     }
 
     /** Runs a read and a write that depends on it, and repeats both if a burst of concurrent writes has reached the limit of siblings. */
@@ -138,7 +144,7 @@ final class SessionTable {
         Duration ttl = ttlFor(read, values, renewal);
         try {
             save(read, record, ttl);
-        } catch (RejectedException e) {
+        } catch (RejectedException | OutcomeUnknownException e) {
             int limit = Rejections.exceededEntryLimit(e);
             if (limit == 0) {
                 throw e;
@@ -165,7 +171,7 @@ final class SessionTable {
             for (; added < parts.rest().size(); added++) {
                 addSibling(read, parts.rest().get(added), ttl);
             }
-        } catch (RejectedException e) {
+        } catch (RejectedException | OutcomeUnknownException e) {
             if (!Rejections.isCrowded(e)) {
                 throw e;
             }

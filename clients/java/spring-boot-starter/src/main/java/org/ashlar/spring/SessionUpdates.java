@@ -22,6 +22,7 @@ final class SessionUpdates {
     private static final int LOGIN_BYTES = 64 << 10;
 
     private final SessionTable table;
+    private final SaveQueue queue = new SaveQueue();
 
     SessionUpdates(SessionTable table) {
         this.table = table;
@@ -51,25 +52,38 @@ final class SessionUpdates {
     private void update(String id, SessionChanges changes, Renewal renewal, long allowedGrowth) {
         SessionTable.retrying(() -> {
             Entry<SessionRecord> entry = table.read(id);
-            SessionRecord record = completeRecordOf(entry);
-            if (!record.isLive()) {
-                forwardRemovals(record, changes);
-                return entry;
-            }
-            SessionValues values = changes.applyTo(record.values());
-            if (changes.before().equals(changes.after()) && values.equals(record.values())) {
-                return entry; // The request has only assigned values that are still stored.
-            }
-            table.write(entry, values, renewal, allowedGrowth);
-            if (!values.agreesWith(record.values(), SessionValues.TIMEOUT)) {
-                try {
-                    return table.read(id); // This merges any concurrent write, whose TTL differs from the new one.
-                } catch (AshlarException e) {
-                    return entry; // The write stands, and the next request does the merge.
-                }
+            if (SessionTable.isStoredInParts(entry)) {
+                // Concurrent saves would each leave a whole set of parts, and the nodes rewrite all siblings for every part.
+                queue.runInTurn(id, () -> apply(table.read(id), changes, renewal, allowedGrowth));
+            } else {
+                apply(entry, changes, renewal, allowedGrowth);
             }
             return entry;
         });
+    }
+
+    private void apply(Entry<SessionRecord> entry, SessionChanges changes, Renewal renewal, long allowedGrowth) {
+        SessionRecord record = completeRecordOf(entry);
+        if (!record.isLive()) {
+            forwardRemovals(record, changes);
+            return;
+        }
+        SessionValues values = changes.applyTo(record.values());
+        if (changes.before().equals(changes.after()) && values.equals(record.values())) {
+            return; // The request has only assigned values that are still stored.
+        }
+        table.write(entry, values, renewal, allowedGrowth);
+        if (values.agreesWith(record.values(), SessionValues.TIMEOUT) && !changes.hasRemovals()) {
+            return;
+        }
+        // This read merges any concurrent write whose TTL differs from the new one, and reveals a move that has missed the removals.
+        SessionRecord current;
+        try {
+            current = recordOf(table.read(table.idOf(entry)));
+        } catch (AshlarException e) {
+            return; // The write stands, and the next request does the merge.
+        }
+        forwardRemovals(current, changes);
     }
 
     private void forwardRemovals(SessionRecord marker, SessionChanges changes) {

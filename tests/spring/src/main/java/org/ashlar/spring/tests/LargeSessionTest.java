@@ -9,6 +9,7 @@ import static org.ashlar.spring.tests.Fixtures.unique;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.ashlar.client.Ashlar;
@@ -112,8 +114,54 @@ class LargeSessionTest {
         String id = mergedFrom(3);
         List<Session> requests = IntStream.range(0, 60).mapToObj(i -> sessions.begin(id)).toList();
         List<Consumer<Session>> changes = IntStream.range(0, 60).mapToObj(i -> setting("item" + i, i)).toList();
+        inParallel(requests.size(), i -> open(STORE, "sessions").finish(requests.get(i), changes.get(i)));
+        assertThat(sessions.attributes(id)).isEqualTo(expected);
+    }
+
+    @Test
+    void concurrentRequestsInOneProcessDoNotEachLeaveASetOfParts() {
+        String id = sessions.request(mergedFrom(3), setting("cart", "tea"));
+        List<Session> requests = IntStream.range(0, 20).mapToObj(i -> sessions.begin(id)).toList();
+        List<Consumer<Session>> changes = IntStream.range(0, 20).mapToObj(i -> setting("item" + i, i)).toList();
         inParallel(requests.size(), i -> sessions.finish(requests.get(i), changes.get(i)));
         assertThat(sessions.attributes(id)).isEqualTo(expected);
+        assertThat(stored(id).siblings()).hasSizeBetween(2, 4);
+    }
+
+    @Test
+    void aSaveSucceedsIfTheRejectionOfTheWholeSessionIsLost() throws IOException {
+        String id = mergedFrom(3);
+        try (Relay relay = new Relay(Fixtures.NODE);
+                Store store = Ashlar.builder().nodes(relay.address()).addresses(Map.of(Fixtures.NODE, relay.address()))
+                        .timeout(Duration.ofMinutes(1)).connect()) {
+            Sessions relayed = Sessions.of(new AshlarSessionRepository(store, "sessions", null, namespace, JAVA));
+            Session session = relayed.begin(id);
+            AtomicInteger lost = new AtomicInteger();
+            relay.dropResponseTo("put", () -> {
+                lost.incrementAndGet();
+                relay.closeConnections();
+            });
+            relayed.finish(session, setting("cart", "tea"));
+            assertThat(lost).hasValue(1);
+        }
+        assertThat(sessions.attributes(id)).isEqualTo(expected);
+    }
+
+    @Test
+    void aRemovalReachesTheNewIdIfTheSessionMovesBetweenTheReadAndTheWrite() {
+        for (int largeAttributes : new int[] {1, 4}) {
+            String id = mergedFrom(largeAttributes);
+            AtomicReference<Runnable> afterNextRequest = new AtomicReference<>();
+            AtomicReference<String> newId = new AtomicReference<>();
+            try (Store store = Fixtures.connectWithHook(afterNextRequest)) {
+                Sessions hooked = open(store, "sessions");
+                Session session = hooked.begin(id);
+                afterNextRequest.set(() -> newId.set(sessions.request(id, Session::changeSessionId)));
+                hooked.finish(session, one -> one.removeAttribute("large0"));
+            }
+            expected.remove("large0");
+            assertThat(sessions.attributes(newId.get())).isEqualTo(expected);
+        }
     }
 
     @Test

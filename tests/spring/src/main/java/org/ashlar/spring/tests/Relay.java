@@ -1,10 +1,13 @@
 package org.ashlar.spring.tests;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -13,6 +16,7 @@ import java.util.function.Predicate;
 final class Relay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
     private final AtomicReference<String> wanted = new AtomicReference<>();
+    private final List<Socket> clients = new CopyOnWriteArrayList<>();
     private volatile Runnable afterDrop;
     private volatile boolean dropsAll;
 
@@ -43,7 +47,18 @@ final class Relay implements AutoCloseable {
         dropsAll = isOn;
     }
 
+    void closeConnections() {
+        for (Socket client : clients) {
+            try {
+                client.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
     private void connect(Socket client, Socket node) {
+        clients.add(client);
         AtomicBoolean dropsNext = new AtomicBoolean();
         start(() -> copy(client, node, request -> {
             String text = wanted.get();
