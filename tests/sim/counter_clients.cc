@@ -26,6 +26,8 @@ void CounterClients::begin_crowd() {
     counter.name = kit::text("counter-", counters_.size());
     counter.to_begin = static_cast<std::int64_t>(200 + random_.below(400));
     counter.max = random_.one_in(2) ? counter.to_begin : counter.to_begin * 3 / 4;
+    counter.marks_every_attempt = random_.one_in(2);
+    if (random_.one_in(4)) counter.clock_lead = up_to(seconds(12));
     for (std::uint64_t clients = 4 + random_.below(100); clients > 0; --clients) begin(counter);
     live();
 }
@@ -43,7 +45,9 @@ void CounterClients::begin(Counter& counter) {
     call->order.item.key = counter.name;
     call->order.increment.amount = 1;
     call->order.increment.max = counter.max;
-    call->order.request = timed_request_id(any_machine().wall(), random_);
+    const Duration lead = random_.one_in(2) ? counter.clock_lead : Duration{0};
+    call->order.request = timed_request_id(any_machine().wall() + lead, random_);
+    call->order.repeated = counter.marks_every_attempt;
     call->order.timeout = seconds(2);
     if (!random_.one_in(50)) return attempt(call);
     // Simulate a first attempt that is delayed in the network, so that a retry overtakes it.
@@ -55,7 +59,7 @@ void CounterClients::begin(Counter& counter) {
 
 void CounterClients::attempt(const Shared& call) {
     OwnedOrder order = call->order;
-    order.repeated = call->is_in_doubt;
+    order.repeated = order.repeated || call->is_in_doubt;
     const std::uint32_t number = ++call->attempts;
     const auto is_current = [call, number] { return !call->is_over && call->attempts == number; };
     any_machine().send(order, [this, call, is_current](const OwnedAnswer& answer) {

@@ -30,6 +30,8 @@ private:
         std::set<std::int64_t> results;  ///< The results of acknowledged increments.
         std::int64_t undecided = 0;      ///< Increments that are in flight or whose outcome is unknown.
         std::int64_t to_begin = 0;
+        bool marks_every_attempt = false;  ///< The clients mark first attempts as retries too, as the HTTP API does.
+        Duration clock_lead{0};            ///< How fast the clocks of half of the clients are.
     };
     /// The state of one increment, which is shared by its first attempt and its retries.
     struct Call {

@@ -3,12 +3,28 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "features/serial/record_history.h"
 #include "kit/hash.h"
 #include "kit/serial_entry.h"
 #include "machine.h"
 #include "ring/key_groups.h"
 
 namespace ashlar::sim {
+namespace {
+
+/// Injected bug: makes all markers of an entry alike, so that a replica joins lists of records in the wrong place.
+Bytes with_equal_markers(View bytes) {
+    kit::SerialEntry entry = kit::open_serial(bytes).value();
+    Bytes records;
+    for (std::size_t i = 0; i < entry.record_count(); ++i) {
+        const kit::SerialRecord record = kit::serial_record(entry.records, i);
+        kit::append_serial_record(records, serial::is_marker(record) ? serial::make_marker({}, {}) : record);
+    }
+    entry.records = records;
+    return kit::write_serial(entry);
+}
+
+}  // namespace
 
 Bytes Machine::stored_under(const EntryKey& key) const {
     const auto found = engine_->snapshot()->get(key);
@@ -65,6 +81,8 @@ bool Machine::bend_serial(NodeId from, wire::Message& message) {
         entry.forgotten_repeat = {};
         write->entry = bent_entry_ = kit::write_serial(entry);
     }
+    if (auto* write = wire::get_if<serial::SerialWrite>(message); write != nullptr && bug == Sabotage::reuse_marker)
+        write->entry = bent_entry_ = with_equal_markers(write->entry);
     auto* vote = wire::get_if<serial::SerialVote>(message);
     if (vote != nullptr && bug == Sabotage::not_yet_is_no && static_cast<Code>(vote->fault.code) == Code::conflict &&
         vote->promised == 0 && vote->fault.detail.ends_with("its promise"))

@@ -286,6 +286,18 @@ TEST(Simulator, AnIncrementThatIsAppliedTwiceIsNoticed) {
     FAIL() << "20 seeds did not notice";
 }
 
+Verdict run_with_counters(std::uint64_t seed, Sabotage sabotage) {
+    Plan plan = plan_with(seed, sabotage);
+    plan.cluster = plan.serial = plan.counters = true;
+    return run(plan);
+}
+
+TEST(Simulator, AHistoryThatIsJoinedAtTheWrongMarkerIsNoticed) {
+    const auto seed = noticing_seed(Planted{Sabotage::reuse_marker, "reuse_marker", 1}, run_with_counters);
+    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
+    EXPECT_FALSE(run_with_counters(*seed, Sabotage::none).complaint) << "seed " << *seed;
+}
+
 class PlantedWithWrongClocks : public testing::TestWithParam<Planted> {};
 
 Verdict run_with_wrong_clocks(std::uint64_t seed, Sabotage sabotage) {

@@ -84,6 +84,7 @@ enum class Sabotage : std::uint8_t {
     forget_purge,          ///< a node that starts forgets up to when tombstones, and their request ids, were purged
     vote_when_wiped,       ///< a node with an empty disk keeps its id and its term
     keep_id_when_wiped,    ///< the same, but it marks its data as missing: that alone does no harm
+    reuse_marker,          ///< the markers that a replica receives for a busy key are all alike
     // Of wrong clocks, and of nodes that work only in part.
     not_yet_is_no = 70,    ///< a leader goes on without an owner that will be ready in a moment
     trust_purge_time,      ///< request ids are refused up to the purge time, even if that is ahead of the clock

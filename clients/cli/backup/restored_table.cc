@@ -33,10 +33,11 @@ Result<Done> RestoredTable::look() {
     const std::string& resolver = exists ? target_.facts().table->resolver : from.resolver;
     is_serial = target_.facts().resolver_has(resolver, ordered_by_leader);
     // Keep the original write times only if the table resolves conflicts by causal context alone. If the resolver
-    // compared times, a restored value with its old time could lose against the value that it should overwrite.
+    // compared times, a restored value with its old time could lose against the value that it should overwrite. A
+    // serial table needs the time to recognise a restored value, whose retries it must not apply again.
     const auto capabilities = target_.facts().capabilities_of(resolver);
     habits.keeps_times =
-        capabilities && (*capabilities & (ordered_by_leader | merges_blind_writes | applies_operations)) == 0;
+        is_serial || (capabilities && (*capabilities & (merges_blind_writes | applies_operations)) == 0);
     if (!exists) return Done{};
     client::Pages pages(name, {}, {.limit = 1});
     return each_page(session_, pages, [&](const thrift::ScanResponse& page) {

@@ -74,12 +74,8 @@ ForgottenIds::ForgottenIds(kit::SerialEntry& entry, WallTime now)
         std::copy(record.id.bytes.begin() + 1, record.id.bytes.end(), span.filter.begin());
         ((record.id.bytes[0] & span_of_retries) != 0 ? retries_ : all_).sorted.push_back(span);
     }
-    for (Spans* spans : {&all_, &retries_}) {
-        if (!spans->sorted.empty() || spans->latest.us <= 0) continue;
-        Span everything{WallTime{0}, spans->latest};
-        everything.filter.fill(0xff);
-        spans->sorted.push_back(everything);
-    }
+    for (Spans* spans : {&all_, &retries_})
+        if (spans->sorted.empty() && spans->latest.us > 0) spans->sorted.push_back(span_until(spans->latest));
 }
 
 void ForgottenIds::store(kit::SerialEntry& entry, Bytes& records) const {
@@ -110,6 +106,12 @@ ForgottenIds::Span ForgottenIds::span_of(const RequestId& id) {
         const std::size_t bit = (hash >> shift & 0xfffff) % (8 * out.filter.size());
         out.filter[bit / 8] |= static_cast<std::uint8_t>(1u << bit % 8);
     }
+    return out;
+}
+
+ForgottenIds::Span ForgottenIds::span_until(WallTime last) {
+    Span out{WallTime{0}, last};
+    out.filter.fill(0xff);
     return out;
 }
 

@@ -32,6 +32,8 @@ public:
     bool has_room_for_retry_ahead() const;
 
     void add(const RequestId& id, bool was_retry);
+    /// Adds every ID that is dated up to `time`. This affects may_hold(), but not may_hold_retry().
+    void add_all_until(WallTime time) { add(all_, span_until(time)); }
     /// Sets the entry's high-water marks, and appends the spans to `records`.
     void store(kit::SerialEntry& entry, Bytes& records) const;
 
@@ -52,6 +54,8 @@ private:
     };
 
     static Span span_of(const RequestId& id);
+    /// Returns a span that holds every ID up to this time.
+    static Span span_until(WallTime last);
     /// Whether clients with correct clocks may still send IDs with these times.
     bool is_current(const Span& span) const;
     void add(Spans& spans, const Span& one) const;

@@ -5,6 +5,7 @@
 #include "features/serial/counter.h"
 #include "features/serial/steady_expiry.h"
 #include "kit/hash.h"
+#include "kit/text.h"
 
 namespace ashlar::serial {
 namespace {
@@ -17,9 +18,11 @@ constexpr Duration id_time_span = seconds(86'400);
 constexpr Duration id_lead_remembered = seconds(366 * 86'400);
 /// An entry that is further ahead of the clock than this was written under a wrong clock.
 constexpr Duration wrong_clock_lead = seconds(60);
-/// To let replicas extend their RecordHistory, an entry keeps its records back to the last request that was not a retry
-/// (see find_anchor()), but only if that is at most this many records back.
+/// To let replicas extend their RecordHistory, an entry keeps its records back to the anchor (see find_anchor()), but
+/// only if that is at most this many records back.
 constexpr std::size_t anchor_distance_max = 4 * KeyChanges::records_max;
+/// A busy key gets a marker (see make_marker()) once its anchor is more than this many records back.
+constexpr std::size_t marker_distance = KeyChanges::records_max / 2;
 
 bool is_marked_as_timed(const RequestId& id) {
     RequestId marked = id;
@@ -93,6 +96,7 @@ SerialResponse KeyChanges::apply(const SerialRequest& asked) {
     }
     if (!growth_refusal_.empty() && asked.kind == Kind::put && (!had_value || asked.value.size() > entry_.value.size()))
         return serial_failure(Code::no_space, growth_refusal_, false);
+    if (asked.written.us != 0) forget_all_requests();
     write(asked, asked.value, expiry_of(asked));
     note(asked, had_value ? Noted::replaced : Noted::made);
     SerialResponse out = shown(Outcome::done, false);
@@ -154,7 +158,7 @@ SerialResponse KeyChanges::shown(SerialResponse::Outcome outcome, bool with_valu
 }
 
 /// Returns the response to a request that has or may have been seen before, or nothing if the request is new.
-std::optional<SerialResponse> KeyChanges::recall(const SerialRequest& asked) const {
+std::optional<SerialResponse> KeyChanges::recall(const SerialRequest& asked) {
     if (const auto record = find_record(entry_.records, asked.request)) return as_recorded(asked, *record);
     bool may_be_forgotten = may_have_dropped(asked);
     if (may_be_forgotten && history_ != nullptr) {
@@ -174,10 +178,13 @@ bool KeyChanges::may_have_dropped(const SerialRequest& asked) const {
 
 SerialResponse KeyChanges::as_recorded(const SerialRequest& asked, const kit::SerialRecord& record) const {
     const std::uint32_t fingerprint = serial_fingerprint(asked);
-    if (fingerprint != 0 && record.fingerprint != 0 && fingerprint != fingerprint_of(record))
-        return serial_failure(
+    if (fingerprint != 0 && record.fingerprint != 0 && fingerprint != fingerprint_of(record)) {
+        SerialResponse reused = serial_failure(
             Code::invalid_request,
             "this request_id was already used for a different write to this key: use a new ID for each write", false);
+        reused.found = true;
+        return reused;
+    }
     const bool was_refused = record.outcome == kit::SerialRecord::Outcome::refused;
     SerialResponse out = was_refused ? shown(SerialResponse::Outcome::refused, false) : SerialResponse{};
     out.result = stored_result(record);
@@ -195,7 +202,7 @@ bool KeyChanges::may_be_timed(const RequestId& id) const {
 }
 
 /// Rejects a request that has no record, if it is so old that its record may have been dropped or purged.
-std::optional<SerialResponse> KeyChanges::check_age(const SerialRequest& asked, bool may_be_forgotten) const {
+std::optional<SerialResponse> KeyChanges::check_age(const SerialRequest& asked, bool may_be_forgotten) {
     const WallTime made = kit::time_of(asked.request);
     const bool is_marked = is_marked_as_timed(asked.request);
     if (!asked.repeated) {
@@ -213,16 +220,24 @@ std::optional<SerialResponse> KeyChanges::check_age(const SerialRequest& asked, 
                               "the key has no record of this request_id, and its first six bytes are not a current "
                               "timestamp by the leader's clock: read the key to find out whether the write was applied",
                               true);
-    if (made > times_.now && !forgotten_.has_room_for_retry_ahead())
-        return serial_failure(Code::invalid_request,
-                              "the key has no record of this request_id, and cannot record another ID whose timestamp "
-                              "is ahead of the leader's clock: read the key to find out whether the write was applied",
-                              true);
+    if (made > times_.now && !has_room_for_retry_ahead(made)) {
+        error_message_ = kit::text("the timestamp in the request_id is ", (made.us - times_.now.us + 999) / 1000,
+                                   " ms ahead of the leader's clock, and the key cannot record another such ID: "
+                                   "correct the client's clock, and resend this request once its timestamp has passed");
+        return serial_failure(Code::invalid_request, error_message_, true);
+    }
     if (!times_.may_be_purged(made) && !may_be_forgotten) return {};
     return serial_failure(
         Code::invalid_request,
         "this request is older than the key's request history: read the key to find out whether the write was applied",
         true);
+}
+
+/// Too many dropped IDs from the future make the summary cover other clients' new IDs. That does no harm while the
+/// history can show that those IDs are new, so the history must not be about to drop a record from the future.
+bool KeyChanges::has_room_for_retry_ahead(WallTime id_time) const {
+    return forgotten_.has_room_for_retry_ahead() ||
+           (history_ != nullptr && id_time <= times_.now + tolerated_lead && history_->aged_until < times_.now);
 }
 
 bool KeyChanges::holds(const SerialRequest& asked) const {
@@ -259,20 +274,33 @@ void KeyChanges::write(const SerialRequest& asked, View value, WallTime expires)
 
 void KeyChanges::note(const SerialRequest& asked, kit::SerialRecord::Outcome outcome,
                       const wire::IncrementResult& result) {
-    if (noted_++ == 0) records_.assign(entry_.records);
     const bool stores = asked.kind == SerialRequest::Kind::put && outcome != kit::SerialRecord::Outcome::refused;
     kit::SerialRecord record{asked.request,  stores ? entry_.time : WallTime{0}, serial_fingerprint(asked), outcome,
                              asked.repeated, may_be_timed(asked.request)};
     if (asked.kind == SerialRequest::Kind::increment) store_result(result, record);
+    append_record(record);
+}
+
+void KeyChanges::append_record(const kit::SerialRecord& record) {
+    if (noted_++ == 0) records_.assign(entry_.records);
     kit::append_serial_record(records_, record);
     entry_.records = records_;
     changed_ = true;
 }
 
+/// Gives a busy key a recent anchor even if its clients mark every attempt as a retry, as those of the HTTP API do.
+void KeyChanges::add_marker_if_needed() {
+    if (noted_ == 0 || entry_.record_count() < RecordHistory::busy_from) return;
+    const auto anchor = find_anchor(entry_.records);
+    if (!anchor || entry_.record_count() - *anchor > marker_distance) append_record(make_marker(entry_, times_.now));
+}
+
 /// Returns how many of the newest records the entry must keep, so that replicas can append them to their RecordHistory.
-/// These are the records of this round, and the earlier ones back to the last request that was not a retry.
+/// These are the records of this round, and the earlier ones back to the anchor. A key that was not busy before this
+/// round has no history yet, so it keeps all of its records for the history to begin with.
 std::size_t KeyChanges::records_needed() const {
     const std::size_t earlier = entry_.record_count() - noted_;
+    if (earlier < RecordHistory::busy_from) return entry_.record_count();
     const auto anchor = find_anchor(entry_.records.substr(0, earlier * kit::SerialRecord::bytes));
     return noted_ + (anchor && earlier - *anchor <= anchor_distance_max ? earlier - *anchor : 0);
 }
@@ -283,8 +311,11 @@ void KeyChanges::forget_records() {
     if (noted_ == 0) return;
     const std::size_t needed = records_needed();
     const WallTime old{times_.now.us - young.us};
+    std::size_t least = records_least;  // Markers do not count.
+    for (std::size_t back = 1; back <= std::min(least, entry_.record_count()); ++back)
+        if (is_marker(kit::serial_record(records_, entry_.record_count() - back))) ++least;
     std::size_t at = 0;
-    while (entry_.record_count() > records_least) {
+    while (entry_.record_count() > least) {
         const bool are_too_many = entry_.record_count() > std::max(records_max, needed);
         const bool must = are_too_many && at >= entry_.record_count() - needed;
         if (must) at = 0;
@@ -297,16 +328,31 @@ void KeyChanges::forget_records() {
             ++at;
             continue;
         }
-        if (record.timed || is_marked_as_timed(record.id)) forgotten_.add(record.id, record.repeated);
+        add_to_forgotten(record);
         records_.erase(at * kit::SerialRecord::bytes, kit::SerialRecord::bytes);
         entry_.records = records_;
     }
 }
 
+/// Prepares for a restored value. That value reflects requests of which this key has no record, so a retry with any ID
+/// from before now must have an unknown outcome. Dropping the anchor makes every replica begin a new RecordHistory.
+void KeyChanges::forget_all_requests() {
+    for (std::size_t i = 0; i < entry_.record_count(); ++i) add_to_forgotten(kit::serial_record(entry_.records, i));
+    forgotten_.add_all_until(times_.now);
+    entry_.records = {};
+    noted_ = 0;
+    history_ = nullptr;
+}
+
+void KeyChanges::add_to_forgotten(const kit::SerialRecord& record) {
+    if (record.timed || is_marked_as_timed(record.id)) forgotten_.add(record.id, record.repeated);
+}
+
 Bytes KeyChanges::finish(const kit::SerialBallot& ballot) {
-    forget_records();
     entry_.ballot = ballot;
     ++entry_.step;
+    add_marker_if_needed();
+    forget_records();
     // Give a tombstone a time after the current purge cutoff, so that it cannot be purged before a later epoch. By then
     // replicas reject delayed writes from this epoch, which could otherwise bring the value back.
     if (!entry_.has_value) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include "features/serial/forgotten_ids.h"
 #include "features/serial/leader_times.h"
@@ -27,6 +28,9 @@ public:
     /// `young`. The records of the latest round of requests are always kept.
     static constexpr std::size_t records_least = 8, records_max = RecordHistory::busy_from;
     static constexpr Duration young = seconds(10);
+    /// A busy key accepts many retries whose IDs are ahead of the leader's clock by up to this much. A RecordHistory
+    /// outlives such a lead, and other clients are affected for no longer than the lead if the history is lost.
+    static constexpr Duration tolerated_lead = RecordHistory::idle_limit;
 
     /// `latest` is the key's current entry. It and all requests must outlive this object and its responses. `scratch`
     /// is a buffer for the records. `history`, if given, holds the older records that `latest` has dropped.
@@ -37,7 +41,8 @@ public:
     void reject_growth(View message) { growth_refusal_ = message; }
     /// Expires the value, whatever the clock shows.
     void expire_now();
-    /// Applies a request. The response lacks its `ref` and replica counts, and has `may_have_landed` if it wrote.
+    /// Applies a request. The response lacks its `ref` and replica counts, and has `may_have_landed` if it wrote. Its
+    /// error message is valid until the next call.
     SerialResponse apply(const SerialRequest& asked);
     /// Like apply(), for an increment. `digits` receives the new value, and must outlive this object and its responses.
     SerialResponse increment(const SerialRequest& asked, Bytes& digits);
@@ -47,10 +52,11 @@ public:
     Bytes finish(const kit::SerialBallot& ballot);
 
 private:
-    std::optional<SerialResponse> recall(const SerialRequest& asked) const;
+    std::optional<SerialResponse> recall(const SerialRequest& asked);
     bool may_have_dropped(const SerialRequest& asked) const;
     SerialResponse as_recorded(const SerialRequest& asked, const kit::SerialRecord& record) const;
-    std::optional<SerialResponse> check_age(const SerialRequest& asked, bool may_be_forgotten) const;
+    std::optional<SerialResponse> check_age(const SerialRequest& asked, bool may_be_forgotten);
+    bool has_room_for_retry_ahead(WallTime id_time) const;
     bool holds(const SerialRequest& asked) const;
     SerialResponse shown(SerialResponse::Outcome outcome, bool with_value) const;
     WallTime expiry_of(const SerialRequest& asked) const;
@@ -59,8 +65,12 @@ private:
     void correct_expiry(const SerialRequest& asked);
     void restart_ttl(const SerialRequest& asked);
     void expire();
+    void append_record(const kit::SerialRecord& record);
+    void add_marker_if_needed();
     std::size_t records_needed() const;
     void forget_records();
+    void forget_all_requests();
+    void add_to_forgotten(const kit::SerialRecord& record);
     bool may_be_timed(const RequestId& id) const;
     WallTime next_time() const;
 
@@ -70,6 +80,7 @@ private:
     Bytes& records_;
     const RecordHistory::Log* history_;
     View growth_refusal_;
+    std::string error_message_;
     /// The number of records added in this round. If it is not 0, `records_` holds all of the entry's records.
     std::size_t noted_ = 0;
     bool changed_ = false;

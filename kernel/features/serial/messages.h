@@ -58,7 +58,9 @@ struct SerialResponse {
     Outcome outcome = Outcome::done;
     wire::Fault fault;
     bool may_have_landed = false;
-    bool found = false;  ///< The key has a value or, for a write that was applied, had one before.
+    /// The key has a value or, for a write that was applied, had one before. With Outcome::failed, the key has recorded
+    /// a different write under the request's ID, so no attempt of this one can be applied.
+    bool found = false;
     // The key's current version, or the one that a put has stored. `time` is 0 if there is none.
     View value;
     std::uint64_t writer = 0;

@@ -38,6 +38,17 @@ std::optional<std::size_t> find_anchor(View records) {
     return std::nullopt;
 }
 
+kit::SerialRecord make_marker(const kit::SerialEntry& entry, WallTime now) {
+    const std::uint64_t position[] = {entry.ballot.term.value, entry.ballot.round, entry.ballot.node.value, entry.step};
+    const std::uint64_t hash =
+        kit::hash64(View(reinterpret_cast<const char*>(position), sizeof position), kit::hash64(entry.records));
+    kit::SerialRecord out;
+    std::memcpy(out.id.bytes.data() + out.id.bytes.size() - sizeof hash, &hash, sizeof hash);
+    out.time = now;
+    out.outcome = kit::SerialRecord::Outcome::made;
+    return out;
+}
+
 const RecordHistory::Log* RecordHistory::follow(const EntryKey& key, const kit::SerialEntry& entry, Instant now) {
     if (next_sweep_ <= now) {
         std::erase_if(logs_, [now](const auto& one) { return one.second.followed + idle_limit < now; });
@@ -56,7 +67,8 @@ const RecordHistory::Log* RecordHistory::follow(const EntryKey& key, const kit::
     log.followed = now;
     if (!extend_log(log.records, records)) {
         log.records.assign(records);
-        log.complete_after = entry.forgotten;
+        log.complete_after = log.aged_until = entry.forgotten;
+        log.aged = 0;
     }
     trim(log);
     return &log;
@@ -65,12 +77,16 @@ const RecordHistory::Log* RecordHistory::follow(const EntryKey& key, const kit::
 /// Trims an oversized log to three quarters of its limit, which spreads the cost of copying over many requests.
 void RecordHistory::trim(Log& log) const {
     const std::size_t share = records_shared / logs_.size(), count = log.records.size() / record_bytes;
+    for (; log.aged + share / 2 < count; ++log.aged)
+        if (const kit::SerialRecord record = kit::serial_record(log.records, log.aged); record.timed)
+            log.aged_until = std::max(log.aged_until, kit::time_of(record.id));
     if (count <= share) return;
     const std::size_t dropped = count - share * 3 / 4;
     for (std::size_t i = 0; i < dropped; ++i)
         if (const kit::SerialRecord record = kit::serial_record(log.records, i); record.timed)
             log.complete_after = std::max(log.complete_after, kit::time_of(record.id));
     log.records = log.records.substr(dropped * record_bytes);
+    log.aged -= dropped;
 }
 
 }  // namespace ashlar::serial

@@ -16,11 +16,20 @@ namespace ashlar::serial {
 /// Returns the request record with this ID, if there is one. `records` are encoded as in an entry.
 std::optional<kit::SerialRecord> find_record(View records, const RequestId& id);
 
-/// Returns the index of the *anchor* among `records`: the last record of a request that was not a retry. The anchor
-/// shows where two lists of records can be joined. A first attempt reaches only one leader, so two entries that hold
-/// its record descend from the same entry. Leaders drop such a record before any later one, so an entry that holds the
-/// anchor also holds all records after it.
+/// Returns the index of the *anchor* among `records`: the last record that is not that of a retry. The anchor shows
+/// where two lists of records can be joined. A first attempt reaches only one leader, so two entries that hold its
+/// record descend from the same entry. Leaders drop such a record before any later one, so an entry that holds the
+/// anchor also holds all records after it. Neither is true of a retry's record.
 std::optional<std::size_t> find_anchor(View records);
+
+/// Returns a *marker*, which is a record that serves as an anchor when all requests are retries. It looks like the
+/// first attempt of a request without a timestamp, so nodes of earlier releases treat it correctly. Its ID is a hash of
+/// the ballot, the step and the records of `entry`, which no other entry of the key shares.
+kit::SerialRecord make_marker(const kit::SerialEntry& entry, WallTime now);
+/// Among the records of real requests, only those of `settle` lack a fingerprint, and they count as retries.
+inline bool is_marker(const kit::SerialRecord& record) {
+    return !record.repeated && record.fingerprint == 0 && record.outcome == kit::SerialRecord::Outcome::made;
+}
 
 class RecordHistory {
 public:
@@ -37,6 +46,10 @@ public:
         /// The log has the record of every request whose ID carries a timestamp later than this.
         WallTime complete_after{0};
         Instant followed;
+        /// The first `aged` records are followed by half of the log's capacity, so they are the next to be dropped.
+        std::size_t aged = 0;
+        /// The value that `complete_after` will have when the aged records have been dropped.
+        WallTime aged_until{0};
     };
 
     /// Adds the records of an entry that this node stores or builds on to the key's log. Returns the log, which is

@@ -57,6 +57,7 @@ private:
         Instant until;
         SerialResponse answer;
         request::Waits waits = {};  ///< What the request waited for before its round began.
+        std::string error = {};     ///< Owns the error message of `answer`.
     };
     enum class Step : std::uint8_t { looking_up, reading, confirming, writing };
     /// A key with pending requests, and the state of its current round.

@@ -254,6 +254,7 @@ void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) 
         asked.answer = asked.request.kind == SerialRequest::Kind::increment
                            ? changes.increment(asked.request, asked.value)
                            : changes.apply(asked.request);
+        asked.answer.fault.detail = asked.error.assign(asked.answer.fault.detail);
     }
     if (!changes.changed() && is_stored)
         return round.step == Step::reading ? answer(turn, round) : confirm(turn, round);

@@ -158,7 +158,8 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const SerialRespons
     op->asks.back().state = ReplicaRequest::State::no;
     if (response.outcome == Outcome::done || response.outcome == Outcome::refused) return reply(turn, *op, response);
     op->serial.repeated = op->serial.repeated || (op->writes() && response.may_have_landed);
-    op->writing.applied = op->serial.repeated;
+    const bool is_id_reused = response.outcome == Outcome::failed && response.found;
+    op->writing.applied = op->serial.repeated && !is_id_reused;
     op->trouble = response.fault.none() ? fail(Code::corrupt, "the leader rejected the request without a reason")
                                         : response.fault.error();
     if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, Error(op->trouble));

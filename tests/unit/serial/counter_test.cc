@@ -54,6 +54,20 @@ protected:
         std::memcpy(out.request.bytes.data() + 8, &ids_, sizeof ids_);
         return out;
     }
+    /// Returns an increment from a client whose clock is fast, and which marks every attempt as a retry.
+    SerialRequest add_ahead(Duration lead) {
+        const WallTime right = std::exchange(now_, now_ + lead);
+        const SerialRequest out = retry(add());
+        now_ = right;
+        return out;
+    }
+    SerialRequest restore(View value) {
+        SerialRequest out = add();
+        out.kind = SerialRequest::Kind::put;
+        out.value = value;
+        out.written = now_;
+        return out;
+    }
     static SerialRequest retry(SerialRequest request) {
         request.repeated = true;
         return request;
@@ -69,10 +83,12 @@ protected:
         std::deque<Bytes> digits;
         KeyChanges changes(stored(), {now_}, scratch, leader_.follow(key_, stored(), steady_));
         std::vector<SerialResponse> out;
-        for (const SerialRequest& request : requests)
+        for (const SerialRequest& request : requests) {
             out.push_back(request.kind == SerialRequest::Kind::increment
                               ? changes.increment(request, digits.emplace_back())
                               : changes.apply(request));
+            last_error_ = std::exchange(out.back().fault.detail, {});
+        }
         if (changes.changed()) entry_ = changes.finish({Epoch{1}, 1, NodeId{1}});
         if (replica_listens_) replica_.follow(key_, stored(), steady_);
         now_ = now_ + milliseconds(1);
@@ -95,6 +111,7 @@ protected:
     WallTime now_{1'700'000'000'000'000};
     Instant steady_{1};
     Bytes entry_;
+    std::string last_error_;
     const EntryKey key_{1, TableId{1}, "hits"};
     RecordHistory leader_, replica_;
     bool replica_listens_ = true;
@@ -208,6 +225,116 @@ TEST_F(SerialCounterKey, TheHistoryOfRequestIdsIsBoundedAndDroppedWhenTheKeyIsId
     EXPECT_TRUE(is_unknown(retry(second)));
 }
 
+TEST_F(SerialCounterKey, ABusyKeyTellsNewIdsFromOldOnesEvenIfEveryAttemptIsMarkedAsARetry) {
+    const auto first = retry(add()), queued = retry(add()), queued_longer = retry(add());
+    EXPECT_EQ(result_of(first), applied(1));
+    others_add(1, 49, true);
+    others_add(5, 300, true);
+    others_add(200, 1, true);
+    EXPECT_EQ(result_of(queued), applied(1751));
+    replica_takes_over();
+    others_add(10, 20, true);
+    EXPECT_EQ(result_of(queued_longer), applied(1952));
+    EXPECT_EQ(result_of(first), applied(1));
+    EXPECT_EQ(result_of(queued), applied(1751));
+    EXPECT_EQ(stored().value, "1952");
+    EXPECT_LE(stored().record_count(), KeyChanges::records_max + 6);
+}
+
+TEST_F(SerialCounterKey, ARetryThatTwoLeadersAppliedDoesNotJoinTheirHistories) {
+    for (const std::size_t others : {0u, 40u}) {
+        entry_.clear();
+        others_add(3, 50, true);
+        const Bytes committed = entry_;
+        const auto mine = retry(add()), shared = retry(add());
+        std::vector<SerialRequest> failed_round{mine, shared};
+        while (failed_round.size() < others + 2) failed_round.push_back(retry(add()));
+        EXPECT_EQ(round(failed_round).front().result, applied(151));
+        entry_ = committed;
+        EXPECT_EQ(result_of(shared), applied(151));
+        others_add(3, 50, true);
+        replica_takes_over();
+        const Added result = result_of(mine);
+        EXPECT_TRUE(result == applied(302) || result.outcome == Ending::none) << result.value;
+    }
+}
+
+TEST_F(SerialCounterKey, AReplicaThatMissedRoundsOfRetriesDoesNotApplyThemAgain) {
+    others_add(3, 50, true);
+    replica_listens_ = false;
+    const auto mine = retry(add());
+    result_of(mine);
+    others_add(3, 50, true);
+    replica_listens_ = true;
+    others_add(3, 50, true);
+    replica_takes_over();
+    EXPECT_TRUE(is_unknown(mine));
+    EXPECT_EQ(stored().value, "451");
+}
+
+TEST_F(SerialCounterKey, AMarkerDoesNotDisplaceOneOfTheLastEightRequests) {
+    others_add(1, KeyChanges::records_max - KeyChanges::records_least + 1, true);
+    const auto mine = retry(add());
+    const Added first = result_of(mine);
+    others_add(KeyChanges::records_least - 2, 1, true);
+    now_ = now_ + seconds(60);
+    others_add(1, 1, true);
+    leader_ = {};
+    EXPECT_EQ(result_of(mine), first);
+}
+
+TEST_F(SerialCounterKey, AClientWhoseClockIsSecondsFastCanKeepAKeyBusyWithoutAffectingOthers) {
+    const auto first = add_ahead(seconds(5));
+    result_of(first);
+    for (int i = 0; i < 700; ++i) {
+        now_ = now_ + milliseconds(10);
+        if (i == 600) replica_takes_over();
+        for (const auto& answer : round({add_ahead(seconds(5)), add_ahead(seconds(5)), add(), retry(add())}))
+            ASSERT_EQ(answer.result.outcome, Ending::applied) << i;
+    }
+    EXPECT_EQ(result_of(first), applied(1));
+    EXPECT_EQ(stored().value, "2801");
+}
+
+TEST_F(SerialCounterKey, AClientWhoseClockIsTooFastLearnsByHowMuchAndCanResendItsRequestLater) {
+    SerialRequest request;
+    for (int i = 0; i < 1'000 && last_error_.empty(); ++i) result_of(request = add_ahead(seconds(11)));
+    EXPECT_NE(last_error_.find("is 11000 ms ahead of the leader's clock"), std::string::npos) << last_error_;
+    now_ = now_ + seconds(11);
+    EXPECT_EQ(result_of(request).outcome, Ending::applied);
+}
+
+TEST_F(SerialCounterKey, IdsFromTheFutureAreRejectedBeforeTheyOverflowTheHistory) {
+    const WallTime began = now_;
+    for (std::size_t sent = 0; sent < RecordHistory::records_shared; sent += 256) {
+        std::vector<SerialRequest> requests;
+        while (requests.size() < 256) requests.push_back(add_ahead(seconds(5)));
+        round(requests);
+    }
+    EXPECT_NE(last_error_.find("is 5000 ms ahead"), std::string::npos) << last_error_;
+    now_ = began + milliseconds(5'010);
+    EXPECT_EQ(result_of(add()).outcome, Ending::applied);
+}
+
+TEST_F(SerialCounterKey, ARestoredCounterDoesNotCountARetryFromBeforeTheRestore) {
+    for (const std::size_t writes_before_restore : {0u, 200u}) {
+        const auto in_backup = retry(add());
+        entry_.clear();
+        now_ = now_ + seconds(1);
+        others_add(writes_before_restore, 1, true);
+        const auto queued = add();
+        EXPECT_TRUE(round({add(), restore("7"), in_backup}).back().may_have_landed);
+        EXPECT_TRUE(is_unknown(in_backup));
+        EXPECT_EQ(result_of(retry(add())), applied(8));
+        EXPECT_EQ(result_of(queued), applied(9));
+        others_add(3, 50, true);
+        replica_takes_over();
+        EXPECT_TRUE(is_unknown(in_backup));
+        EXPECT_TRUE(is_unknown(settle(in_backup)));
+        EXPECT_EQ(stored().value, "159");
+    }
+}
+
 port::Request incrementing() {
     port::Request out = test::TestNode::order_of(port::Call::increment, "hits");
     out.increment.amount = 1;
@@ -231,6 +358,20 @@ TEST(SerialCounter, ConcurrentIncrementsThroughAllNodesAreBatchedIntoFewPaxosRou
     EXPECT_EQ(*values.begin(), 1);
     EXPECT_EQ(cluster.get(4, "hits").value(), "150");
     EXPECT_LE(cluster.said("serial_write"), 6u) << "three rounds to two other replicas";
+}
+
+TEST(SerialCounter, ARetryWithTheIdOfADifferentWriteIsDefinitelyRefused) {
+    test::TestCluster cluster(test::ClusterOptions{3, 3, "serial"});
+    port::Request request = incrementing();
+    request.request.bytes.fill(1);
+    ASSERT_TRUE(cluster.call(1, request).ok());
+    request.increment.amount = 2;
+    request.repeated = true;
+    for (const std::uint32_t node : {1u, 2u}) {
+        const port::Failure failure = cluster.call(node, request).failure.value();
+        EXPECT_EQ(failure.error.code, Code::invalid_request);
+        EXPECT_FALSE(failure.may_have_landed) << failure.error.detail;
+    }
 }
 
 TEST(SerialCounter, AnIncrementIsRejectedInANonSerialTableOrIfItsMinimumExceedsItsMaximum) {
