@@ -5,6 +5,7 @@
 #include "host/api/listener.h"
 #include "kit/text.h"
 #include "node/interfaces.h"
+#include "server/http_api/crdt_writes.h"
 #include "server/http_api/fitted_reply.h"
 #include "server/http_api/openapi.h"
 #include "server/tokens/misplaced_tokens.h"
@@ -191,6 +192,7 @@ void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, cons
     port::Request& asked = decoded.node_request;
     decoded.options.traceparent = request.traceparent;
     Result<void> verdict = decode_api_request(route, without_byte_order_mark(request.body), batch_items_, decoded);
+    if (verdict) verdict = check_crdt_writes(node_.node->metadata(), *request.user, decoded);
     if (verdict) verdict = host::apply_options(decoded.options, deadlines_, now, asked);
     std::shared_ptr<Waiter> waiter;
     if (verdict && decoded.following.wait.us != 0) {

@@ -15,6 +15,7 @@ namespace {
 enum class Field : std::uint8_t {
     key,
     value,
+    kind,
     context,
     if_absent,
     ttl,
@@ -67,6 +68,7 @@ constexpr auto field_rules = [] {
         {"key_base64", Field::key, with_key},
         {"value", Field::value, with_value},
         {"value_base64", Field::value, with_value},
+        {"kind", Field::kind, with_value},
         {"context", Field::context, with_value | bodies_of(remove)},
         {"if_absent", Field::if_absent, bodies_of(put)},
         {"ttl_s", Field::ttl, with_value | bodies_of(increment)},
@@ -169,6 +171,7 @@ private:
                 in_.reject(kit::text(what, " must have the field ", field_names(place, " or ", field)));
         }
         item.overwrite = given.has(Field::value) && !given.has(Field::context);
+        if (given.has(Field::value) && !given.has(Field::kind)) out_.has_value_without_kind = true;
         return given;
     }
 
@@ -183,6 +186,10 @@ private:
                 break;
             case Field::value:
                 item.value = read_bytes(rule, name);
+                break;
+            case Field::kind:
+                if (in_.read_string(name) != "plain")
+                    in_.reject("kind must be plain, because the HTTP API cannot write a CRDT: use a client library");
                 break;
             case Field::context:
                 item.context = read_opaque(name);

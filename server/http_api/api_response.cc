@@ -99,31 +99,22 @@ ErrorKind kind_of_code(Code code) {
     return {503, "io"};
 }
 
-/// Only 410 and 504 stand for a write that may have been applied. With 410, a retry cannot find out whether it was.
+/// Only 410 and 504 stand for a write that may have been applied. With 410, an immediate retry does not help.
 ErrorKind kind_of_failure(const port::Failure& failure) {
     const ErrorKind kind = kind_of_code(failure.error.code);
     if (!failure.may_have_landed) return kind;
     return failure.error.code == Code::invalid_request ? ErrorKind{410, "outcome_unknown"} : ErrorKind{504, kind.code};
 }
 
-/// Adapts a failure of the node to the HTTP API. The node has no codes for the two errors that are recognised by text.
+/// Adapts a failure of the node to the HTTP API.
 port::Failure reported_failure(port::Failure failure, const ApiAsked& asked) {
     failure.retry_safe = failure.retry_safe || asked.is_idempotent;
-    std::string& message = failure.error.detail;
-    // The node assumes that any retry may have been applied, but here the key's record shows that another write was.
-    if (failure.error.code == Code::invalid_request &&
-        message.starts_with("this request_id was already used for a different write")) {
-        failure.may_have_landed = false;
-        message.resize(std::min(message.find(';'), message.size()));
-    }
-    if (constexpr View thrift_call = "put_if"; message.ends_with("write the value again with put_if"))
-        message.replace(message.size() - thrift_call.size(), thrift_call.size(), "its context and a new ttl_s");
+    // The node's message recommends a call that only Thrift has.
+    if (asked.touches && failure.error.code == Code::unsupported)
+        failure.error.detail =
+            "this table does not support touch_s: to extend a TTL, write the value again with its context and a new "
+            "ttl_s";
     return failure;
-}
-
-/// A CRDT operation counts twice if its retry reaches another node, whatever its request ID.
-bool is_crdt_operation(const port::Item& item) {
-    return item.value.starts_with("\315crdt");
 }
 
 void write_error(ObjectWriter& out, View code, const port::Failure& failure) {
@@ -266,9 +257,8 @@ void write_reply(ObjectWriter& out, const port::Reply& reply, const ApiAsked& as
 }  // namespace
 
 ApiAsked api_asked_of(const port::Request& request) {
-    const bool has_operation = is_crdt_operation(request.item) || std::ranges::any_of(request.items, is_crdt_operation);
     return {request.call == port::Call::get ? Bytes(request.item.key) : Bytes(), request.keys_only,
-            request.repeated && request.call != port::Call::get && !has_operation};
+            request.repeated && request.call != port::Call::get, request.item.touch.us != 0};
 }
 
 HttpResponse api_reply(const port::Reply& reply, const ApiAsked& asked, std::size_t expected_bytes) {

@@ -1,6 +1,7 @@
 """The calls of the HTTP API on one node, and the rules that they share with Thrift."""
 
 import base64
+import concurrent.futures
 import contextlib
 import hashlib
 import json
@@ -39,9 +40,10 @@ class Calls(ApiNode):
         for resolver in "dotted_version_vector", "vector_clock", "last_write_wins", "serial", "crdt":
             with self.subTest(resolver):
                 succeed(self.cli, "table", "create", resolver, "--resolver", resolver)
+                put = {"key": "ann", "kind": "plain"} if resolver == "crdt" else {"key": "ann"}
                 for value in "tea", "tea, milk":
-                    self.api.ok(resolver, "put", key="ann", value=value, context=self.api.ok(resolver, "get", key="ann")["context"])
-                self.api.ok(resolver, "put", key="ann", value="coffee")
+                    self.api.ok(resolver, "put", **put, value=value, context=self.api.ok(resolver, "get", key="ann")["context"])
+                self.api.ok(resolver, "put", **put, value="coffee")
                 entry = self.api.ok(resolver, "get", key="ann")
                 self.assertEqual((entry["key"], entry["exists"], entry["value"], entry.get("siblings")), ("ann", True, "coffee", None))
                 self.assertTrue(self.api.ok(resolver, "remove", key="ann", context=entry["context"])["found"])
@@ -94,31 +96,6 @@ class Calls(ApiNode):
             self.assert_refused(response, 409, code)
             self.assertEqual(response.body.get("value"), value)
 
-    def test_a_retry_counts_once_and_settle_is_final(self):
-        applied, lost = new_request_id(), new_request_id()
-        self.assertEqual([self.api.ok("counters", "increment", key="hits", request_id=applied)["value"] for _ in range(3)], [1, 1, 1])
-        self.assertEqual(self.api.ok("counters", "settle", key="hits", request_id=applied), {"applied": True, "value": 1})
-        self.assertEqual(self.api.ok("counters", "settle", key="hits", request_id=lost), {"applied": False})
-        self.assert_refused(self.api.call("counters", "increment", {"key": "hits", "request_id": lost}), 409, "conflict")
-        self.assertEqual(self.api.ok("counters", "get", key="hits")["value"], "1")
-
-    def test_a_retried_put_does_not_replace_a_later_one(self):
-        for table in "default", "counters":
-            request_id = new_request_id()
-            self.api.ok(table, "put", key="retried", value="old", request_id=request_id)
-            self.api.ok(table, "put", key="retried", value="new")
-            self.api.ok(table, "put", key="retried", value="old", request_id=request_id)
-            self.assertEqual(self.api.ok(table, "get", key="retried")["value"], "new")
-
-    def test_a_retry_that_the_key_has_forgotten_is_not_applied_again(self):
-        first = {"key": "busy", "request_id": new_request_id(age_s=60)}
-        self.api.ok("counters", "increment", **first)
-        for _ in range(20):
-            self.api.ok("counters", "increment", key="busy", request_id=new_request_id())
-        response = self.api.call("counters", "increment", first)
-        self.assertEqual((response.status, response.body["code"], response.body["may_have_been_applied"]), (410, "outcome_unknown", True))
-        self.assertEqual(self.api.ok("counters", "get", key="busy")["value"], "21")
-
     def test_each_item_of_a_batch_has_its_own_result(self):
         written = self.api.ok("default", "put_many", items=[{"key": "b1", "value": "1"}, {"key": "b2", "value": "x" * 20_000}])["items"]
         self.assertEqual([item.get("error", {}).get("code") for item in written], [None, "invalid_request"])
@@ -148,6 +125,93 @@ class Calls(ApiNode):
         while not page["changes"]:
             page = self.api.ok("followed", "changes", position=page["position"], wait_ms=30_000)
         self.assertEqual([(entry["key"], entry["value"]) for entry in page["changes"]], [("news", "good")])
+
+
+class RequestIds(ApiNode):
+    def test_a_retry_counts_once_and_settle_is_final(self):
+        applied, lost = new_request_id(), new_request_id()
+        self.assertEqual([self.api.ok("counters", "increment", key="hits", request_id=applied)["value"] for _ in range(3)], [1, 1, 1])
+        self.assertEqual(self.api.ok("counters", "settle", key="hits", request_id=applied), {"applied": True, "value": 1})
+        self.assertEqual(self.api.ok("counters", "settle", key="hits", request_id=lost), {"applied": False})
+        self.assert_refused(self.api.call("counters", "increment", {"key": "hits", "request_id": lost}), 409, "conflict")
+        self.assertEqual(self.api.ok("counters", "get", key="hits")["value"], "1")
+
+    def test_a_retried_put_does_not_replace_a_later_one(self):
+        for table in "default", "counters":
+            request_id = new_request_id()
+            self.api.ok(table, "put", key="retried", value="old", request_id=request_id)
+            self.api.ok(table, "put", key="retried", value="new")
+            self.api.ok(table, "put", key="retried", value="old", request_id=request_id)
+            self.assertEqual(self.api.ok(table, "get", key="retried")["value"], "new")
+
+    def test_a_retry_that_the_key_has_forgotten_is_not_applied_again(self):
+        first = {"key": "busy", "request_id": new_request_id(age_s=60)}
+        self.api.ok("counters", "increment", **first)
+        for _ in range(20):
+            self.api.ok("counters", "increment", key="busy", request_id=new_request_id())
+        response = self.api.call("counters", "increment", first)
+        self.assertEqual((response.status, response.body["code"], response.body["may_have_been_applied"]), (410, "outcome_unknown", True))
+        self.assertEqual(self.api.ok("counters", "get", key="busy")["value"], "21")
+
+    def test_new_ids_are_applied_on_a_busy_key_even_if_they_arrive_late(self):
+        def increment(_):
+            with contextlib.closing(Api(self.daemon.api_port, self.token)) as api:
+                return [api.ok("counters", "increment", key="hot", request_id=new_request_id())["value"] for _ in range(10)]
+
+        increment(0)
+        late = new_request_id()
+        with concurrent.futures.ThreadPoolExecutor(50) as pool:
+            self.assertEqual(sorted(sum(pool.map(increment, range(50)), [])), list(range(11, 511)))
+        self.assertEqual([self.api.ok("counters", "increment", key="hot", request_id=late)["value"] for _ in range(2)], [511, 511])
+
+    def test_a_client_may_be_seconds_fast_and_otherwise_learns_by_how_much_it_is(self):
+        for _ in range(400):
+            self.api.ok("counters", "increment", key="fast", request_id=new_request_id(age_s=-5))
+        responses = (self.api.call("counters", "increment", {"key": "faster", "request_id": new_request_id(age_s=-3600)}) for _ in range(400))
+        refused = next(response for response in responses if response.status != 200)
+        self.assertEqual(refused.status, 410)
+        self.assertRegex(refused.body["message"], r"is 3\d{6} ms ahead of the leader's clock.*correct the client's clock")
+
+    def test_a_restored_counter_does_not_count_a_retry_again(self):
+        first, place = {"key": "saved", "request_id": new_request_id()}, self.workspace.file("backups")
+        self.api.ok("counters", "increment", **first)
+        succeed(self.cli, "backup", "create", "--to", place)
+        for table, *options in ("filled",), ("overwritten", "--overwrite"):
+            with self.subTest(table):
+                succeed(self.cli, "backup", "restore", "--from", place, "--table", "counters", "--into", table, *options)
+                self.assertEqual(self.api.call(table, "increment", first).status, 410)
+                self.assertEqual(self.api.ok(table, "increment", key="saved", request_id=new_request_id())["value"], 2)
+
+
+class Crdts(ApiNode):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        succeed(cls.cli, "table", "create", "shop", "--resolver", "crdt")
+
+    def assert_put_refused(self, item, words):
+        self.assert_refused(self.api.call("shop", "put", item), 400, "invalid_request", words)
+        items = [{"key": "other", "value": "1", "kind": "plain"}, item]
+        self.assert_refused(self.api.call("shop", "put_many", {"items": items}), 400, "invalid_request", words)
+        self.assertFalse(self.api.ok("shop", "get", key="other")["exists"])
+
+    def test_a_crdt_is_replaced_only_by_a_value_that_is_declared_plain(self):
+        succeed(self.cli, "update", "hits", "-t", "shop", "--increment", "5")
+        entry = self.api.ok("shop", "get", key="hits")
+        self.assertEqual((entry["value"], entry["kind"]), ("5", "counter"))
+        self.assert_put_refused({"key": "hits", "value": "6"}, "holds CRDTs")
+        self.assert_put_refused({"key": "hits", "value": "6", "context": entry["context"]}, "holds CRDTs")
+        self.assert_put_refused({"key": "hits", "value": "6", "kind": "counter"}, "cannot write a CRDT")
+        self.assertEqual(self.api.ok("shop", "get", key="hits"), entry)
+        self.api.ok("shop", "put", key="hits", value="6", kind="plain")
+        self.assertEqual(self.api.ok("shop", "get", key="hits")["kind"], "plain")
+
+    def test_an_encoded_operation_is_never_applied(self):
+        item = {"key": "operation", "value_base64": encoded(b"\xcdcrdt\x01\x01\x00\x01\x0a"), "kind": "plain"}
+        self.assert_put_refused(item, "an encoded CRDT operation")
+        self.assertFalse(self.api.ok("shop", "get", key="operation")["exists"])
+        self.api.ok("default", "put", **item)
+        self.assertEqual(self.api.ok("default", "get", key="operation")["value_base64"], item["value_base64"])
 
 
 class SharedRules(ApiNode):

@@ -116,6 +116,10 @@ class Failures(unittest.TestCase):
     def test_increments_of_one_busy_key_add_up_exactly(self):
         self.count_while_nodes_are_killed(["shared"] * 6, True)
 
+    @needs_haproxy
+    def test_increments_of_one_busy_key_add_up_exactly_if_every_attempt_may_be_a_retry(self):
+        self.count_while_nodes_are_killed(["unmarked"] * 6, False)
+
     def test_a_failed_write_with_a_request_id_is_safe_to_retry(self):
         api = self.enterContext(contextlib.closing(Api(self.cluster.daemons[0].api_port, self.token)))
         item = {"key": "retried", "value": "v", "context": api.ok("default", "get", key="retried")["context"]}

@@ -189,14 +189,20 @@ TEST(ApiEncoder, TheSizeOfAnEntryIsBoundedClosely) {
     }
 }
 
-TEST(ApiEncoder, ARequestIdMakesAWriteSafeToRetryUnlessItIsACrdtOperation) {
+TEST(ApiEncoder, ARequestIdMakesAWriteSafeToRetry) {
     port::Request put;
     put.call = port::Call::put;
     EXPECT_FALSE(api_asked_of(put).is_idempotent);
     put.repeated = true;
     EXPECT_TRUE(api_asked_of(put).is_idempotent);
-    put.item.value = "\315crdt\1";
-    EXPECT_FALSE(api_asked_of(put).is_idempotent);
+}
+
+TEST(ApiEncoder, AnErrorIsClassifiedWithoutReadingItsMessage) {
+    port::Request get;
+    const port::Failure unsupported{fail(Code::unsupported, "any wording"), true, false, {}, {}};
+    EXPECT_NE(api_failure(unsupported, api_asked_of(get)).body.find("any wording"), std::string::npos);
+    get.item.touch = seconds(5);
+    EXPECT_NE(api_failure(unsupported, api_asked_of(get)).body.find("a new ttl_s"), std::string::npos);
 }
 
 TEST(ApiEncoder, OnlyTwoStatusesStandForAWriteThatMayHaveBeenApplied) {
