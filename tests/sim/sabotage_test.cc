@@ -264,8 +264,8 @@ TEST_P(PlantedInSerial, IsCaughtByASeedThatIsCleanWithoutIt) {
 
 INSTANTIATE_TEST_SUITE_P(All, PlantedInSerial,
                          testing::Values(Planted{Sabotage::acknowledge_before_sync, "acknowledge_before_sync", 2},
-                                         Planted{Sabotage::forget_tombstones_early, "forget_tombstones_early", 6},
-                                         Planted{Sabotage::forget_promises, "forget_promises", 1},
+                                         Planted{Sabotage::forget_tombstones_early, "forget_tombstones_early", 10},
+                                         Planted{Sabotage::forget_promises, "forget_promises", 7},
                                          Planted{Sabotage::read_without_promise, "read_without_promise", 2},
                                          Planted{Sabotage::answer_alone, "answer_alone", 16},
                                          Planted{Sabotage::read_nothing_first, "read_nothing_first", 1},
@@ -273,7 +273,7 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInSerial,
                                          Planted{Sabotage::forget_ids, "forget_ids", 1},
                                          Planted{Sabotage::forget_refusal, "forget_refusal", 26},
                                          Planted{Sabotage::skip_expiry, "skip_expiry", 57},
-                                         Planted{Sabotage::not_yet_is_no, "not_yet_is_no", 13}),
+                                         Planted{Sabotage::not_yet_is_no, "not_yet_is_no", 1}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 TEST(Simulator, AnIncrementThatIsAppliedTwiceIsNoticed) {
@@ -293,7 +293,7 @@ Verdict run_with_counters(std::uint64_t seed, Sabotage sabotage) {
 }
 
 TEST(Simulator, AHistoryThatIsJoinedAtTheWrongMarkerIsNoticed) {
-    const auto seed = noticing_seed(Planted{Sabotage::reuse_marker, "reuse_marker", 1}, run_with_counters);
+    const auto seed = noticing_seed(Planted{Sabotage::reuse_marker, "reuse_marker", 3}, run_with_counters);
     ASSERT_TRUE(seed) << "a thousand seeds did not notice";
     EXPECT_FALSE(run_with_counters(*seed, Sabotage::none).complaint) << "seed " << *seed;
 }
@@ -316,8 +316,8 @@ TEST_P(PlantedWithWrongClocks, IsCaughtByASeedThatIsCleanWithoutIt) {
 INSTANTIATE_TEST_SUITE_P(All, PlantedWithWrongClocks,
                          testing::Values(Planted{Sabotage::trust_purge_time, "trust_purge_time", 6},
                                          Planted{Sabotage::clock_stays_ahead, "clock_stays_ahead", 13},
-                                         Planted{Sabotage::forget_distant_ids, "forget_distant_ids", 12},
-                                         Planted{Sabotage::one_mark_for_ids, "one_mark_for_ids", 60}),
+                                         Planted{Sabotage::forget_distant_ids, "forget_distant_ids", 17},
+                                         Planted{Sabotage::one_mark_for_ids, "one_mark_for_ids", 80}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 struct Stopped {
