@@ -56,7 +56,7 @@ std::optional<wire::Wait> SlowLog::explain_by_alarms(const wire::SlowEntry& entr
     // A node delays writes by spacing out its syncs, so it reports the delay as a wait for the disk.
     if (wait.cause != wire::WaitCause::disk || !is_writing_call(static_cast<port::Call>(entry.call))) return {};
     const wire::RosterEntry* node = peers_.members.entry(wait.node);
-    if (node == nullptr || !node->has(wire::Alarm{8}) || node->has(wire::Alarm::disk_hangs)) return {};
+    if (node == nullptr || !node->has(wire::Alarm::delays_writes) || node->has(wire::Alarm::disk_hangs)) return {};
     return as_write_slowdown(wait);
 }
 

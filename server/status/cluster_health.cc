@@ -52,7 +52,7 @@ std::string doubt_about(const NodeStatus& node) {
             "limits.connections_per_address or limits.waits: raise the limit, or spread the clients over more nodes");
     if (node.state == PeerState::suspect)
         return kit::text(name, " may be down, so requests avoid it: check the node and its network");
-    if (node.entry.has(wire::Alarm{8}))
+    if (node.entry.has(wire::Alarm::delays_writes))
         return kit::text(name, " is delaying writes until its flushes and compactions catch up: ",
                          "write less, or add nodes or faster disks");
     if (node.state == PeerState::slow)

@@ -94,6 +94,7 @@ enum class Alarm : std::uint32_t {
     reported = 1,          ///< Not a problem. It shows that the node reports alarms at all.
     disk_hangs = 2,        ///< A sync has not completed for several seconds.
     connections_full = 4,  ///< New clients are being refused because of limits.connections.
+    delays_writes = 8,     ///< Writes are slowed down until flushes and compactions catch up.
 };
 /// A node's description of itself. Only that node writes it, and all others pass it on.
 struct RosterEntry {

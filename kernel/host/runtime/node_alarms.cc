@@ -47,7 +47,7 @@ void NodeAlarms::check() {
     hung_.set(hangs ? 1 : 0);
     self_.alarms = alarm_bit(wire::Alarm::reported, true) | alarm_bit(wire::Alarm::disk_hangs, hangs) |
                    alarm_bit(wire::Alarm::connections_full, refuses_clients()) |
-                   alarm_bit(wire::Alarm{8}, delays_writes());
+                   alarm_bit(wire::Alarm::delays_writes, delays_writes());
     timer_.after(seconds(1), [this] { check(); });
 }
 
