@@ -167,9 +167,6 @@ Exit run(const TokenRevoke& wanted, Session& session) {
         if (why.exit == Exit::few_replicas) why.sentence += ". In the meantime, on each running node, " + by_hand;
         return session.fail(why);
     }
-    // The node's advice to require TLS is meant for certificates. A token is checked in every security mode.
-    std::erase_if(confirmation->notes,
-                  [](const std::string& note) { return note.find("security.mode") != std::string::npos; });
     if (session.json) {
         auto document = json_document();
         document["revoked"] = boost::json::array(ids->begin(), ids->end());

@@ -146,7 +146,9 @@ std::vector<std::string> notes_on(const RightsChange& change) {
                                     ca.serial, " and remains valid. To revoke a CA, use --certificate FILE"));
     }
     const std::vector<std::string> open = open_members(change.members);
-    if (!open.empty() && !std::ranges::includes(change.before.settings.revoked, change.next.settings.revoked))
+    // Tokens are checked in every security mode, so revoking one needs no advice.
+    if (!open.empty() && change.next.settings.tokens == change.before.settings.tokens &&
+        !std::ranges::includes(change.before.settings.revoked, change.next.settings.revoked))
         out.push_back("clients without TLS are still accepted by " + some_of(open) +
                       ": set security.mode to required there");
     return out;
