@@ -5,7 +5,8 @@ public sealed class RejectedException extends AshlarException
         permits KeyTakenException, NotANumberException, NotAuthorizedException, OutOfBoundsException, OverflowException {
     private static final long serialVersionUID = 1;
 
-    RejectedException(String reason) {
+    /** Creates an exception with the code {@link ErrorCode#INVALID_REQUEST}, for a library that builds on this one and has limits of its own. */
+    public RejectedException(String reason) {
         this(ErrorCode.INVALID_REQUEST, reason, null);
     }
 

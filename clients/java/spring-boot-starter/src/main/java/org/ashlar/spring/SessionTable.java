@@ -156,11 +156,22 @@ final class SessionTable {
                 save(read, lean, ttl);
                 return;
             }
-            if (leanBytes > Math.min(GROWTH_FACTOR * (long) limit, MAX_GROWN_BYTES) && values.bytes() - stored.values().bytes() > allowedGrowth) {
-                throw e;
+            if (values.bytes() - stored.values().bytes() > allowedGrowth) {
+                requireWithinMaximum(leanBytes, limit);
             }
             SessionParts parts = SessionParts.of(record, stored, maxBytes).or(() -> SessionParts.of(lean, stored, maxBytes)).orElseThrow(() -> e);
             saveParts(read, parts, ttl);
+        }
+    }
+
+    /** The node's own rejection names the limit for one value, which is not the one that a session in parts has exceeded. */
+    private static void requireWithinMaximum(int sessionBytes, int entryLimit) {
+        long grown = GROWTH_FACTOR * (long) entryLimit;
+        if (sessionBytes > Math.min(grown, MAX_GROWN_BYTES)) {
+            String maximum = grown <= MAX_GROWN_BYTES ? grown + " (" + GROWTH_FACTOR + " times limits.entry_bytes)"
+                    : Math.max(entryLimit, MAX_GROWN_BYTES) + " (the larger of 1 MiB and limits.entry_bytes)";
+            throw new RejectedException("the session was not saved, because it would take " + sessionBytes + " bytes, over its maximum of " + maximum
+                    + ": store less in the session, or raise limits.entry_bytes on the nodes");
         }
     }
 

@@ -98,7 +98,8 @@ class LargeSessionTest {
     void aSessionBeyondItsMaximumSizeCannotGrowButCanBeChangedAndLoggedInAndOut() {
         String id = mergedFrom(12);
         assertThatThrownBy(() -> sessions.request(id, session -> session.setAttribute("more", "tea")))
-                .isInstanceOf(RejectedException.class).hasMessageContaining("limits.entry_bytes");
+                .isInstanceOf(RejectedException.class)
+                .hasMessageContaining("over its maximum of 40960 (4 times limits.entry_bytes): store less in the session");
         sessions.request(id, setting("large0", incompressible(4000)));
         String newId = sessions.request(id, setting("login", incompressible(3000)).andThen(Session::changeSessionId));
         assertThat(sessions.attributes(newId)).isEqualTo(expected);
