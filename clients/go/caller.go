@@ -42,9 +42,21 @@ type request struct {
 	id          []byte // the request ID, by which nodes recognise a retry; send generates one if it is nil
 	repeated    bool   // whether an earlier attempt with this ID may have been applied
 
+	revokedAt time.Time // when a node first refused this request because of a revoked certificate, or zero
+
 	dedicated *dedicated    // for a long poll, the separate connection to use
 	wait      time.Duration // how long the node may hold the request
 	local     bool          // whether only a node in the client's data centre may serve the request
+}
+
+// needsNewConnection reports whether to repeat the request because the connection's certificate has been revoked. A new connection may
+// present a renewed certificate, so the refusal is final only on one that is newer than the request's first refusal.
+func (q *request) needsNewConnection(made *connection) bool {
+	if made.isRevoked && q.revokedAt.IsZero() {
+		q.revokedAt = time.Now()
+		return true
+	}
+	return made.isRevoked && made.opened.Before(q.revokedAt)
 }
 
 // put writes all fields of the request.
@@ -249,7 +261,7 @@ func (c *caller) pause(l *limit, wait time.Duration) error {
 	}
 }
 
-// errAgain means that nothing was sent and that the node should be chosen again, for example because the ring has changed.
+// errAgain means that the attempt had no effect and that the node should be chosen again, for example because the ring has changed.
 var errAgain = &lost{}
 
 // try makes one attempt at one node. isGuess means that the node was chosen before the client had fetched the ring.
@@ -302,6 +314,10 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 			err = errors.New("no response yet")
 		}
 		return nil, sent, &lost{why: reason(err), sent: true}
+	}
+	if q.needsNewConnection(made) {
+		n.release(made, false)
+		return nil, 0, errAgain
 	}
 	if bad == nil && c.outdated(out.epoch) {
 		err = c.learn(l, made, out.epoch)

@@ -10,6 +10,7 @@ import (
 	"io"
 	"math"
 	"net"
+	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -56,10 +57,13 @@ type connection struct {
 	head   [4]byte // the buffer for a response's length prefix, kept here to save an allocation per call
 	number int32
 	hello  hello
+	opened time.Time
 	used   time.Time
+	// Whether the node has refused the connection's certificate as revoked. It then serves no further request on this connection.
+	isRevoked bool
 }
 
-func (c *connection) open() { c.in = bufio.NewReaderSize(c.Conn, 8192) }
+func (c *connection) open() { c.in, c.opened = bufio.NewReaderSize(c.Conn, 8192), time.Now() }
 
 // next returns the sequence number for the next request.
 func (c *connection) next() int32 {
@@ -82,7 +86,10 @@ func (c *connection) ask(ctx context.Context, until time.Time, good func(r *read
 		return nil, err
 	}
 	c.used = time.Now()
-	return answer(frame, c.number, good)
+	bad, err := answer(frame, c.number, good)
+	// Only the text distinguishes a revoked certificate from a missing permission.
+	c.isRevoked = bad != nil && bad.code == CodeNotAuthorized && strings.Contains(bad.detail, " been revoked")
+	return bad, err
 }
 
 func (c *connection) exchange() ([]byte, error) {

@@ -122,7 +122,7 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 		out, _, err = c.memory.send(c, l, q)
 		return out, err
 	}
-	q.dedicated, l.urgent = d, d.urgent
+	q.dedicated, q.revokedAt, l.urgent = d, time.Time{}, d.urgent
 	s := sending{caller: c, l: l, q: q, next: d.node, asked: d.asked, knownFirst: d.knownFirst}
 	if c.options.Trace != nil {
 		s.trace = c.traceparent(ctx)
@@ -212,6 +212,10 @@ func (d *dedicated) exchange(l *limit, n *node, q *request, trace string, out *f
 	bad, err := made.ask(l.ctx, l.end.Add(q.wait), func(r *reader) { *out = r.response(q.call) })
 	if err != nil {
 		return nil, sent, &lost{why: reason(err), sent: true}
+	}
+	if q.needsNewConnection(made) {
+		d.replace(nil, nil)
+		return d.exchange(l, n, q, trace, out)
 	}
 	return bad, sent, nil
 }

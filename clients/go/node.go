@@ -272,7 +272,7 @@ func (n *node) pop() *connection {
 func (n *node) release(c *connection, good bool) {
 	n.mutex.Lock()
 	delete(n.busy, c)
-	if good = good && !n.left.Load() && !n.caller.isClosed(); good {
+	if good = good && !c.isRevoked && !n.left.Load() && !n.caller.isClosed(); good {
 		n.idle = append(n.idle, c)
 	}
 	n.mutex.Unlock()

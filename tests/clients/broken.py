@@ -162,6 +162,8 @@ FAULTS: dict[str, list[Patch]] = {
     "node-that-stays-overloaded-is-left": [("_rules.py", "if not limited or left < stay:", "if not limited:")],
     "rate-limit-does-not-use-the-retry-budget": [("_rules.py", "is_free = limited or ", "is_free = ")],
     "processes-have-different-random-seeds": [("_ring.py", "REMEMBERED = 10_000", "random.seed(1)\nREMEMBERED = 10_000")],
+    "revoked-connection-is-replaced": [ASYNC, ("_streams.py", "call.set_exception(Revoked(bad))", "call.set_exception(Revoked(bad))\n                break")],
+    "watch-outlives-a-revoked-connection": [("_sockets.py", "if answer[1] and Revoked.matches(answer[1]):", "if False:")],
     "certificates-are-renewed": [("_connect.py", "if made and made[0] == now:", "if made:")],
     "intermediate-ca-is-trusted": [("_connect.py", "(context.verify_flags | PARTIAL_CHAIN)", "context.verify_flags")],
     "keys-are-routed-by-their-key-group": [("_ring.py", "key.partition(separator)", "key.rpartition(separator)")],

@@ -1,18 +1,23 @@
 """TLS certificates.
 
-These cases cover certificates that are renewed while the program runs, and certificates from an intermediate CA.
+These cases cover certificates that are renewed or revoked while the program runs, and certificates from an intermediate CA.
 """
 import os
 import pathlib
 import shutil
+import socket
 import ssl
 import subprocess
 import time
+from typing import Any
 
+from scripted_node import Arrival, Node, answer, error
+from scripted_waits import Watched
 from trial import TIMEOUT_MS, Skipped, Trial, case, expect
 
 NODE = "subjectAltName=IP:127.0.0.1\n"
 AUTHORITY = "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign\n"
+REVOKED = "this certificate of 'web' has been revoked: use the new files from `ashlar cert renew web`"
 
 
 def issue(folder: pathlib.Path, name: str, by: str = "", extensions: str = "") -> None:
@@ -63,6 +68,61 @@ def certificates_are_renewed(t: Trial) -> None:
             return
         time.sleep(0.05)
     expect(False, "the renewed certificates are not used")
+
+
+def revoke_open_connections(node: Node, applied: list[Arrival]) -> None:
+    """Like a real node, refuses the next request on each connection that is open now, and ignores the requests behind it."""
+    newest = node.accepted
+
+    def step(arrival: Arrival) -> bool:
+        if arrival.connection > newest:
+            applied.append(arrival)
+            answer()(arrival)
+            return True
+        time.sleep(0.2)  # This lets a library that pipelines its calls send more of them.
+        error("NOT_AUTHORIZED", REVOKED)(arrival)
+        arrival.plug.shutdown(socket.SHUT_WR)
+        while arrival.plug.recv(65536):
+            pass
+        return False
+    node.does(get=[step], put=[step])
+
+
+@case()
+def revoked_connection_is_replaced(t: Trial) -> None:
+    """A connection keeps the certificate with which it was opened, so a call must try a new connection, which may present a renewed one."""
+    node = t.nodes[0]
+    node.does(get=[answer(after=0.1, latest_wins=True)])
+    t.ask("many", calls=[{"do": "get", "key": key} for key in "abcdef"])
+    for _ in range(2):
+        applied: list[Arrival] = []
+        revoke_open_connections(node, applied)
+        # In a last_write_wins table, a write is repeated only if it has certainly not been applied.
+        replies = t.ask("many", calls=[{"do": "save", "key": key, "value": "new"} for key in "abcdef"])
+        expect(all("ok" in one for one in replies), f"calls failed although new connections are accepted: {replies}")
+        expect(len(applied) == 6, f"6 writes were applied {len(applied)} times")
+    # Unless TLS is required, a node accepts `hello` with a revoked certificate.
+    node.does(get=[error("NOT_AUTHORIZED", REVOKED)])
+    before, accepted = len(t.calls("get")), node.accepted
+    expect(REVOKED in t.ask("get", key="a", fails="rejected")["detail"], "the error lacks the node's message")
+    on_new = [one for one in t.calls("get")[before:] if one.connection > accepted]
+    expect(len(on_new) == 1, f"the call was tried on {len(on_new)} new connections")
+
+
+@case()
+def watch_outlives_a_revoked_connection(t: Trial) -> None:
+    table = Watched(t.nodes)
+    table.store("a", "tea")
+    t.ask("watch", key="a")
+    t.ask("next")
+    newest = t.nodes[0].accepted
+
+    def step(arrival: Arrival) -> Any:
+        return (error("NOT_AUTHORIZED", REVOKED) if arrival.connection <= newest else table.waits)(arrival)
+    t.nodes[0].does(wait_for_write=[step])
+    for value in "milk", "sugar":
+        table.store("a", value)
+        expect(t.ask("next")[0]["value"] == value, f"the watch missed the value {value}")
 
 
 @case(may_skip=True)

@@ -2,7 +2,7 @@
 
 const api = require('./api.js')
 const { Lost } = require('./connection.js')
-const { CODES, Rejected } = require('./errors.js')
+const { CODES, isRevocation, Rejected } = require('./errors.js')
 const { ELSEWHERE, failure, LATER } = require('./failure.js')
 const { Heartbeat } = require('./heartbeat.js')
 const { newId, settler } = require('./ids.js')
@@ -174,6 +174,7 @@ class Caller {
     let pause = FIRST_PAUSE_MS
     let unsure = false
     let moved = false
+    let revokedAt = Infinity // when a node first refused this request because of a revoked certificate
     let knownFirst = asked.size > 0 && [...asked].some(one => !this.#node(one).known)
     let code = /** @type {number} */ (CODES.UNAVAILABLE)
 
@@ -265,6 +266,11 @@ class Caller {
           return { good: answer.good, unsure }
         }
         bad = refusalOf(answer)
+        // A new connection may present a renewed certificate, so this refusal is final only on one that is newer than the first refusal.
+        if (isRevocation(bad) && connection.begun < revokedAt) {
+          revokedAt = Math.min(revokedAt, performance.now())
+          continue
+        }
       } catch (why) {
         if (why instanceof Refused) bad = why.bad
         else if (!(why instanceof Lost || why instanceof Over)) throw why

@@ -125,7 +125,21 @@ class SiblingsError extends AshlarError {
  */
 const isCrowded = (code, message) => code === CODES.INVALID_REQUEST && message.includes(' siblings')
 
+/**
+ * Whether a node has refused a revoked certificate. Only the text distinguishes this from a missing permission.
+ * @param {{ code: number, why: string }} refusal
+ */
+const isRevocation = ({ code, why }) => code === CODES.NOT_AUTHORIZED && why.includes(' been revoked')
+
+/**
+ * Whether a write was definitely refused for a lasting reason, such as a read-only table, a missing permission or a full disk. That must
+ * not fail the removal of something that seems to be missing anyway.
+ * @param {unknown} why
+ */
+const isWriteRefused = why => (why instanceof Rejected || why instanceof Unavailable) &&
+  (why.code === CODES.INVALID_REQUEST || why.code === CODES.NOT_AUTHORIZED || why.code === CODES.NO_SPACE)
+
 module.exports = {
-  isCrowded, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, OutOfBounds, Overflow, NotANumber, LockLost, Unavailable, OutcomeUnknown,
-  SiblingsError, rejectionOf
+  isCrowded, isRevocation, isWriteRefused, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, OutOfBounds, Overflow, NotANumber, LockLost,
+  Unavailable, OutcomeUnknown, SiblingsError, rejectionOf
 }

@@ -67,10 +67,11 @@ class Connection:
     """A connection to a node. It calls `on_close` when it is closed. While a call uses it, the pool holds only a weak reference, so the
     garbage collector closes a connection that an interrupted call never returned."""
 
-    __slots__ = ("on_close", "plug", "span", "until", "system", "user", "owed", "stage", "begun", "since", "left", "__weakref__")
+    __slots__ = ("on_close", "plug", "span", "until", "system", "user", "owed", "stage", "begun", "opened", "since", "left", "__weakref__")
 
     def __init__(self, on_close: Callable[[Connection], None]) -> None:
         self.on_close, self.stage, self.begun = on_close, CONNECTING, time.monotonic()
+        self.opened = self.begun  # Unlike `begun`, this does not change when the connection is parked.
         self.plug: Any = None
         self.span, self.until, self.since, self.system, self.owed = 0.0, 0.0, 0.0, False, 0
         self.user: Any = None  # the request that is using the connection

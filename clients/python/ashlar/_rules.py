@@ -61,10 +61,31 @@ class Lost(Exception):
 
 
 class Elsewhere(Lost):
-    """The request was not sent, because another node has become the better choice in the meantime."""
+    """The request was not sent or had no effect, and the node and the connection must be chosen again."""
 
     def __init__(self) -> None:
         super().__init__("", False, busy=True)
+
+
+class Revoked(Lost):
+    """The node refused the request, because the certificate with which the connection was opened has been revoked."""
+
+    TEXT = b" been revoked"  # Only the text distinguishes this error from a missing permission.
+
+    def __init__(self, failure: Fields) -> None:
+        super().__init__(codec.refusal(failure)[1], False, failure)
+
+    @classmethod
+    def matches(cls, failure: Fields) -> bool:
+        return failure[api.STORE_ERROR_ERROR_CODE] == NOT_AUTHORIZED and cls.TEXT in failure.get(api.STORE_ERROR_DETAIL, b"")
+
+    def outcome(self, request: Try, opened: float) -> Lost:
+        """Returns what to raise for a connection that was opened at that time. A new connection may present a renewed certificate, so the
+        refusal is final only on a connection that is newer than the request's first refusal."""
+        if opened >= request.revoked_at:
+            return self
+        request.revoked_at = min(request.revoked_at, time.monotonic())
+        return Elsewhere()
 
 
 class Stopped(Exception):
@@ -98,7 +119,7 @@ class Try:
     """A request in progress. The same object is updated for each attempt."""
 
     __slots__ = ("name", "table", "before", "place", "level", "rid", "after", "kind", "node", "number", "began", "span", "whole", "end", "opening", "trace",
-                 "landed", "repeated", "settle", "sent", "received", "wait")
+                 "landed", "repeated", "settle", "sent", "received", "wait", "revoked_at")
 
     def __init__(self, name: bytes, table: str, before: bytes, place: int, kind: int = READ, rid: bytes = b"", after: bytes = b"") -> None:
         self.name, self.table, self.before, self.place = name, table, before, place
@@ -110,6 +131,7 @@ class Try:
         self.level, self.node, self.number, self.began, self.span, self.whole, self.end, self.sent, self.received = b"", "", 0, 0.0, 0.0, 0.0, 0.0, 0, 0
         self.opening = NEVER  # the longest wait for a connection, in seconds
         self.wait = 0.0  # the seconds for which the node may hold this request, if it is a long poll
+        self.revoked_at = NEVER  # when a node first refused this request because of a revoked certificate
 
     def frame(self, span: float) -> bytes:
         """Encodes the request. The node gets a shorter timeout than the socket's `span`, so that its own timeout error still arrives."""

@@ -19,7 +19,7 @@ from typing import Any, Callable, Deque, Dict, List, Optional, Set
 from . import _codec as codec
 from ._connection import CLOSED, OPENING, READY, Connection, Late, addresses_of, host_and_port, sentence, written
 from ._contention import Wait
-from ._rules import OPERATION, Core, Elsewhere, Lost, Steps, Stopped, T, Try, given_up
+from ._rules import OPERATION, Core, Elsewhere, Lost, Revoked, Steps, Stopped, T, Try, given_up
 from .errors import AshlarError
 
 IDLE_MAX = 300.0  # seconds for which an idle connection is reused; nodes close it after 600
@@ -243,6 +243,8 @@ class Pool:
             connection.user = request
             answer, size = connection.exchange(frame, request.number, span, request.began + request.span)
             request.sent, request.received = len(frame), size
+            if answer[1] and Revoked.matches(answer[1]):
+                raise Revoked(answer[1]).outcome(request, connection.opened)
             connection.user = None
             peer.idle.append(connection)
             if peer.queue:

@@ -14,17 +14,18 @@ from . import _codec as codec
 from ._connection import CLOSED, OPENING, Answer, host_and_port, keep_alive, sentence, written
 from ._contention import Wait
 from ._dialing import dial
-from ._rules import OPERATION, TOO_LATE, Core, Elsewhere, Lost, Steps, Stopped, T, Try, given_up
+from ._rules import OPERATION, TOO_LATE, Core, Elsewhere, Lost, Revoked, Steps, Stopped, T, Try, given_up
 from .errors import AshlarError
 
 CALLS_MAX = 128  # The limit of concurrent calls per connection. Nodes respond in order, so a slow call delays all those behind it.
+REFUSAL_MAX = 4096  # A response of this many bytes or more is not searched for the refusal of a revoked certificate.
 
 
 class Connection(asyncio.Protocol):
     def __init__(self) -> None:
         self.waiting: Dict[int, "asyncio.Future[bytes]"] = {}
         self.given_up: Set[int] = set()  # the sequence numbers of abandoned calls whose responses are outstanding
-        self.load, self.closed, self.heard = 0, False, 0.0
+        self.load, self.closed, self.heard, self.opened = 0, False, 0.0, time.monotonic()
         self.asked = 0.0  # when the client sent its first request after it last received data from the node
         self.transport: Optional[asyncio.Transport] = None
         self.plug: Optional[socket.socket] = None
@@ -48,6 +49,21 @@ class Connection(asyncio.Protocol):
             if not call.done():
                 call.set_exception(Lost(why, True))
 
+    def end_if_revoked(self, frame: bytes, number: int) -> bool:
+        """Closes the connection if the response says that its certificate has been revoked. All waiting calls get this refusal, because
+        the node applies none of the later requests, and may not even answer them."""
+        try:
+            bad = codec.answer(frame, number)[1]
+        except codec.BadFrame:
+            return False
+        if not (bad and Revoked.matches(bad)):
+            return False
+        for call in self.waiting.values():
+            if not call.done():
+                call.set_exception(Revoked(bad))
+        self.end("")
+        return True
+
     def data_received(self, data: bytes) -> None:
         self.heard = time.monotonic()
         if self._rest:
@@ -62,6 +78,8 @@ class Connection(asyncio.Protocol):
                 break
             frame, at = data[at + 4:end], end
             number = codec.number_of(frame)
+            if len(frame) < REFUSAL_MAX and Revoked.TEXT in frame and self.end_if_revoked(frame, number):
+                return
             call = self.waiting.pop(number, None)
             if call and not call.done():
                 call.set_result(frame)
@@ -328,6 +346,8 @@ class Streams:
             answer = await connection.exchange(frame, request.number, request.whole, request.end)
             request.sent = len(frame)
             return answer
+        except Revoked as refusal:
+            raise refusal.outcome(request, connection.opened) from None
         finally:
             connection.load -= 1
             self.give_place(peer)
