@@ -147,6 +147,13 @@ func isCrowded(err error) bool {
 	return is && known.kind == ErrRejected && known.Code == CodeInvalidRequest && strings.Contains(known.Error(), " siblings")
 }
 
+// isWriteRefused reports whether a write was definitely refused for a lasting reason, such as a read-only table, a missing permission or a
+// full disk.
+func isWriteRefused(err error) bool {
+	known, is := err.(*Error)
+	return is && known.kind != ErrOutcomeUnknown && (known.Code == CodeInvalidRequest || known.Code == CodeNotAuthorized || known.Code == CodeNoSpace)
+}
+
 // kindOf returns the kind of error for a call that has finally failed. landed means that the write may have been applied.
 func kindOf(code Code, landed bool) error {
 	switch {

@@ -3,7 +3,8 @@ package ashlar
 import "context"
 
 // Remove removes the key's current value, and reports whether there was one. The remove is sent even if the key seems to be missing,
-// because a node whose clock is fast reports a live value as expired.
+// because a node whose clock is fast reports a live value as expired. If the table then accepts no writes from this client, Remove returns
+// false without an error.
 func (t *Table[T]) Remove(ctx context.Context, key string) (was bool, err error) {
 	defer t.caller.begin(&ctx, "Remove", t.name).end(&err)
 	return t.removeNow(ctx, key, false)
@@ -24,6 +25,9 @@ func (t *Table[T]) removeNow(ctx context.Context, key string, skipsMissing bool)
 		return false, err
 	}
 	_, was, err := t.remove(l, key, before.context)
+	if !exists && isWriteRefused(err) {
+		return false, nil
+	}
 	return was && exists, err
 }
 

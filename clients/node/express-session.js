@@ -3,7 +3,7 @@
 // A session that has ended is replaced by an end marker. When siblings are merged, the marker wins over any write from a request that was
 // still in progress, so the session never comes back.
 
-const { AshlarError, CODES, Rejected } = require('./lib/errors.js')
+const { AshlarError, CODES, isWriteRefused, Rejected } = require('./lib/errors.js')
 const { SPARE } = require('./lib/expiry.js')
 const { Predecessor, snapshot } = require('./lib/session-predecessor.js')
 const { changed, codec, compressed, joined, valuesOf } = require('./lib/session-records.js')
@@ -146,8 +146,9 @@ function sessionStore(session, options = {}) {
     try {
       await table.save(entry, { ttl: secondsOf(BLIND_MARKER_MS) })
     } catch (why) {
-      if (!(why instanceof AshlarError && why.code === CODES.NO_SPACE)) throw why
-      await table.remove(entry.key) // A table at its quota accepts no new key, but that must not prevent a logout.
+      // A table at its quota accepts no new key, but that must not prevent a logout.
+      if (why instanceof AshlarError && why.code === CODES.NO_SPACE) await table.remove(entry.key)
+      else if (!isWriteRefused(why)) throw why
     }
   }
 

@@ -105,6 +105,7 @@ FAULTS: dict[str, list[Patch]] = {
     "new-value-gets-the-ttl-of-the-table": [("_entry.py", "None if not ends or None in ends else 0", "0 if not ends or None in ends else 0")],
     "value-set-during-a-save": [("_entry.py", "self._context, self._versions = context,", "self._value, self._context, self._versions = self._calls.load(data), context,")],
     "key-that-seems-missing-is-removed": [("_calls.py", "if not found.exists and not skips_missing and found._context:", "if False:")],
+    "refused-remove-of-a-missing-key-is-no-error": [("_calls.py", "if not is_write_refused(why):", "if True:")],
     "removed-entry-has-no-value": [("_calls.py", "entry._versions, entry._value, entry._context = [], NOT_YET,", "entry._versions, entry._context = [],")],
     "entry-of-another-table": [("_calls.py", " or entry._calls.table != self.table:", ":")],
     "entry-of-another-store": [("_calls.py", "entry._calls.core is not self.core or ", "")],

@@ -299,6 +299,21 @@ def key_that_seems_missing_is_removed(t: Trial) -> None:
 
 
 @case()
+def refused_remove_of_a_missing_key_is_no_error(t: Trial) -> None:
+    """Releases up to 0.14.0 sent no such remove, so their programs expect false from a table that they cannot write to."""
+    node = t.nodes[0]
+    for code, kind in ("INVALID_REQUEST", "rejected"), ("NOT_AUTHORIZED", "rejected"), ("NO_SPACE", "unavailable"):
+        node.does(get=[answer(values=[])], remove=[error(code)])
+        expect(t.ask("remove", key="a") is False, f"the remove was refused with {code}, and the call says that there was a value")
+        node.does(get=[answer()])
+        t.ask("remove", key="a", fails=kind)
+    node.does(get=[answer(values=[])], remove=[error("NO_SPACE", landed=True)])
+    t.ask("remove", key="a", fails="outcome_unknown")
+    node.does(remove=[error("UNAVAILABLE", after_ms=120_000)])  # A later attempt could still remove a hidden value.
+    t.ask("remove", key="a", fails="unavailable")
+
+
+@case()
 def entry_of_another_table(t: Trial) -> None:
     t.ask("get", key="a")
     t.ask("save", key="a", value="new", table="other", fails="rejected")

@@ -58,6 +58,13 @@ class Logouts(FastClock):
             self.request(self.client(ann), login=True, add="role", wait=lambda: stack.enter_context(self.fast_clock()))
         self.assertEqual(self.request(ann), {})
 
+    def test_the_logout_of_a_session_that_seems_to_be_missing_succeeds_in_a_read_only_table(self):
+        ann = self.visitor()
+        self.assertEqual(self.cli("table", "alter", "sessions", "--read-only").returncode, 0)
+        self.addCleanup(lambda: self.assertEqual(self.cli("table", "alter", "sessions", "--no-read-only").returncode, 0))
+        with contextlib.ExitStack() as stack:
+            self.assertEqual(self.request(ann, end=True, wait=lambda: stack.enter_context(self.fast_clock())), {})
+
     def test_a_logout_succeeds_in_a_table_that_is_at_its_quota(self):
         import ashlar
         ann = self.visitor()
@@ -113,6 +120,16 @@ class Removals(FastClock, unittest.TestCase):
     def start(cls, _):
         from ashlar._cache import Cache
         cls.cache = Cache(cls.direct, "sessions", "")
+
+    def test_a_missing_key_is_no_error_in_a_read_only_table(self):
+        import ashlar
+        self.cache.set("stays", "tea", 3600)
+        self.assertEqual(self.cli("table", "alter", "sessions", "--read-only").returncode, 0)
+        self.addCleanup(lambda: self.assertEqual(self.cli("table", "alter", "sessions", "--no-read-only").returncode, 0))
+        self.assertFalse(self.table.remove("missing"))
+        self.assertFalse(self.cache.delete("missing"))
+        self.cache.delete_many(["missing"])
+        self.assertRaises(ashlar.Rejected, self.cache.delete, "stays")
 
     def test_a_value_that_seems_to_have_expired_does_not_return_after_its_removal(self):
         removals = {"remove": self.table.remove, "delete": self.cache.delete, "delete_many": lambda key: self.cache.delete_many([key]),

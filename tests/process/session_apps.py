@@ -45,7 +45,7 @@ app.get('/', async (req, res) => {
   if (expires) req.session.cookie.expires = JSON.parse(expires) && new Date(Number(expires))
   if (add) req.session[add] = value ?? 'x'
   if (remove) delete req.session[remove]
-  if (end) return req.session.destroy(() => res.json({}))
+  if (end) return req.session.destroy(why => res.json(why ? { failed: why.message } : {}))
   const { cookie, ...rest } = req.session
   res.json(rest)
 })

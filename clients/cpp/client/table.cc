@@ -101,6 +101,14 @@ bool settle_write(Call& call, const OutcomeUnknown& write) {
     }
 }
 
+/// Whether a write was definitely refused for a lasting reason, such as a read-only table, a missing permission or a
+/// full disk.
+bool is_write_refused(const Error& error) {
+    if (dynamic_cast<const OutcomeUnknown*>(&error) != nullptr) return false;
+    return error.code == api.ERROR_INVALID_REQUEST || error.code == api.ERROR_NOT_AUTHORIZED ||
+           error.code == api.ERROR_NO_SPACE;
+}
+
 bool remove_entry(Call& call, Entry& entry) {
     const bool is_serial = call.kind(entry.key) == TableKind::serial;
     thrift::RemoveRequest request;
@@ -168,9 +176,14 @@ Entry Table::update(const std::string& key, const std::function<std::string(std:
 bool Table::remove(const std::string& key) const {
     Call call(*this);
     if (auto old = read_to_replace(call, key)) {
+        if (old->exists) return remove_entry(call, *old);
         // Send the remove even if the key seems missing: a node whose clock is fast reports a live value as expired.
-        const bool existed = old->exists;
-        return (existed || !old->context.empty()) && remove_entry(call, *old) && existed;
+        try {
+            if (!old->context.empty()) remove_entry(call, *old);
+        } catch (const Error& error) {
+            if (!is_write_refused(error)) throw;
+        }
+        return false;
     }
     thrift::RemoveRequest request;
     request.__set_key(key);

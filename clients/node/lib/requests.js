@@ -1,7 +1,7 @@
 // The single-key requests from which the calls of a table are built.
 
 const api = require('./api.js')
-const { CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
+const { CODES, isWriteRefused, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
 const { encoded, Entry, inside, removed, written } = require('./entry.js')
 const { expiry, lifetime, SPARE } = require('./expiry.js')
 const { hookFailed } = require('./log.js')
@@ -356,7 +356,11 @@ class Requests {
     const entry = given ?? await this.before(key, options, limit)
     if (!entry || entry.exists) return this.removeRead(key, entry, options, limit)
     // A node whose clock is fast reports a live value as expired, but the context of the read still covers that value.
-    if (!skipsMissing && inside(entry).context?.length) await this.removeRead(key, entry, options, limit)
+    try {
+      if (!skipsMissing && inside(entry).context?.length) await this.removeRead(key, entry, options, limit)
+    } catch (why) {
+      if (!isWriteRefused(why)) throw why
+    }
     return false
   }
 

@@ -14,7 +14,8 @@ from ._nodes import PATIENCE
 from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try, new_id
 from ._values import (ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, Ttl, both_ways, duration, key_bytes, level, merged, nothing, seconds_left,
                       step, ttl_fields, ttl_seconds, varint)
-from .errors import CONFLICT, INVALID_REQUEST, UNSUPPORTED, AshlarError, KeyTaken, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
+from .errors import (CONFLICT, INVALID_REQUEST, NO_SPACE, NOT_AUTHORIZED, UNSUPPORTED, AshlarError, KeyTaken, NotAuthorized, OutcomeUnknown, Rejected,
+                     SiblingsError, Unavailable)
 
 V = TypeVar("V")
 R = TypeVar("R")
@@ -327,7 +328,11 @@ class Calls(Generic[V]):
                 return (yield from self.remove_unread(key_bytes(what), limits))
             # A node whose clock is fast reports a live value as expired, but the context of the read still covers that value.
             if not found.exists and not skips_missing and found._context:
-                yield from self.remove_read(found, limits)
+                try:
+                    yield from self.remove_read(found, limits)
+                except AshlarError as why:
+                    if not is_write_refused(why):
+                        raise
             entry = found
         if not entry._versions:
             return False
@@ -399,6 +404,12 @@ def is_crowded(why: AshlarError) -> bool:
     """Whether a write was rejected because the key has too many siblings. It can succeed after a new read, because it then replaces those
     siblings."""
     return isinstance(why, Rejected) and why.code == INVALID_REQUEST and " siblings" in str(why)
+
+
+def is_write_refused(why: AshlarError) -> bool:
+    """Whether a write was definitely refused for a lasting reason, such as a read-only table, a missing permission or a full disk. That
+    must not fail the removal of something that seems to be missing anyway."""
+    return not isinstance(why, OutcomeUnknown) and why.code in (INVALID_REQUEST, NOT_AUTHORIZED, NO_SPACE)
 
 
 def reading(limits: Limits) -> Limits:

@@ -10,7 +10,7 @@ import contextlib
 import time
 from typing import Any, Callable, Collection, Dict, List, Mapping, NamedTuple, Optional
 
-from ._calls import SPARE, Calls
+from ._calls import SPARE, Calls, is_write_refused
 from ._entry import Entry
 from ._rules import Steps
 from ._session_owner import Owner, mark_in
@@ -201,9 +201,10 @@ class Sessions:
         try:
             yield from self.calls.save(entry, BLIND_MARKER_TTL, None, None)
         except AshlarError as why:
-            if why.code != NO_SPACE:
+            if why.code == NO_SPACE:  # A table at its quota accepts no new key, but that must not prevent a logout.
+                yield from self.calls.remove(entry.key, None, None)
+            elif not is_write_refused(why):
                 raise
-            yield from self.calls.remove(entry.key, None, None)  # A table at its quota accepts no new key, but that must not prevent a logout.
 
     def end(self, name: str) -> Steps[List[Record]]:
         if len(name) > NAME_MAX:

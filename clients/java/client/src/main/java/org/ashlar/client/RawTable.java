@@ -190,13 +190,28 @@ final class RawTable {
     boolean remove(Deadline deadline, byte[] key, boolean skipsMissing) {
         Response read = readBeforeWrite(deadline, key);
         if (read != null) {
-            boolean exists = !read.versions.isEmpty();
-            boolean isNeeded = exists || !skipsMissing && read.context.length > 0;
-            return isNeeded && removeVersions(deadline, key, read.context) && exists;
+            if (!read.versions.isEmpty()) {
+                return removeVersions(deadline, key, read.context);
+            }
+            if (!skipsMissing && read.context.length > 0) {
+                removeHiddenVersions(deadline, key, read.context);
+            }
+            return false;
         }
         Request request = request(Method.REMOVE, key);
         request.overwrites = true;
         return client.send(deadline, request).flag;
+    }
+
+    /** The key seems to be missing anyway, so a read-only table, a missing permission or a full disk does not fail the call. */
+    private void removeHiddenVersions(Deadline deadline, byte[] key, byte[] context) {
+        try {
+            removeVersions(deadline, key, context);
+        } catch (RejectedException | UnavailableException e) {
+            if (e.code() != ErrorCode.INVALID_REQUEST && e.code() != ErrorCode.NOT_AUTHORIZED && e.code() != ErrorCode.NO_SPACE) {
+                throw e;
+            }
+        }
     }
 
     boolean removeVersions(Deadline deadline, byte[] key, byte[] context) {

@@ -222,7 +222,7 @@ public final class Table<T> {
 
     /**
      * Removes the key's current value, and returns whether there was one. The remove is sent even if the key seems to be missing, because
-     * a node whose clock is fast reports a live value as expired.
+     * a node whose clock is fast reports a live value as expired. If the table then accepts no writes from this client, the result is false.
      */
     public boolean remove(String key) {
         return call("remove", operation -> raw.remove(operation.newDeadline(), Keys.toBytes(key), false));

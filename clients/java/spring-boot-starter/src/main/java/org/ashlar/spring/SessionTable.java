@@ -276,6 +276,11 @@ final class SessionTable {
                 throw e;
             }
             table.remove(read.key()); // A table at its quota accepts no new key, but that must not prevent a logout.
+        } catch (RejectedException e) {
+            // The session seems to be missing anyway, so a read-only table or a missing permission does not fail the logout.
+            if (Rejections.hasTooManySiblings(e) || e.code() != ErrorCode.INVALID_REQUEST && e.code() != ErrorCode.NOT_AUTHORIZED) {
+                throw e;
+            }
         }
     }
 

@@ -229,6 +229,17 @@ class SessionTest {
     }
 
     @Test
+    void aReadOnlyTableFailsOnlyTheLogoutOfASessionThatExists() {
+        String name = "t" + unique().substring(0, 8);
+        Fixtures.manageTable("create " + name);
+        Sessions readOnly = open(name, null, namespace, JAVA);
+        String id = readOnly.create(Map.of("cart", "tea"));
+        Fixtures.manageTable("alter " + name + " --read-only");
+        readOnly.repository().deleteById(unique());
+        assertThatThrownBy(() -> readOnly.repository().deleteById(id)).isInstanceOf(RejectedException.class).hasMessageContaining("read-only");
+    }
+
+    @Test
     void aSessionThatIsTooLargeOrNotSerializableIsRejectedAndTheOldOneStays() {
         String id = sessions.create(Map.of("cart", "tea"));
         assertThatThrownBy(() -> sessions.request(id, session -> session.setAttribute(session.changeSessionId(), randomBytes(11_000))))
