@@ -36,6 +36,11 @@ bool may_be_served_elsewhere(const thrift::StoreError& error) {
            (error.error_code == api.ERROR_UNAVAILABLE || error.error_code == api.ERROR_CLOSED);
 }
 
+/// Whether the node refused the connection's certificate. Only the text tells this from a missing permission.
+bool is_revocation(const thrift::StoreError& error) {
+    return error.error_code == api.ERROR_NOT_AUTHORIZED && error.detail.find(" been revoked") != std::string::npos;
+}
+
 }  // namespace
 
 void Channel::ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on) {
@@ -53,7 +58,8 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
     // Reconnect if the node has closed the idle connection, because a write sent on it would have an unknown outcome.
     if (wire_ && wire_->sent == wire_->received && wire_->socket.is_closed_by_peer()) close();
     for (std::size_t tried = 1;; ++tried) {
-        if (!wire_) connect(true);
+        const bool is_reused = wire_ != nullptr;
+        if (!is_reused) connect(true);
         wire_->socket.timeout = timeout;
         // The connection is moved out of the channel during the attempt, so that an unexpected exception closes it.
         auto wire = std::move(wire_);
@@ -67,6 +73,11 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
             wire->sent == wire->received || (fault && fault->kind == Fault::Kind::refused && repeat == Repeat::answer);
         if (!fault || is_in_step) wire_ = std::move(wire);
         if (!fault) return;
+        // A new connection presents the certificate that is in the files now, which may have been renewed.
+        if (is_reused && repeat != Repeat::answer && is_revocation(fault->refusal)) {
+            close();
+            return try_nodes(repeat, attempt);
+        }
         fault->node = where();
         const bool is_broken = fault->kind > Fault::Kind::unreachable;
         fault->fails_over = is_broken && node_count() > 1 && ++losses_ < losses_max;
