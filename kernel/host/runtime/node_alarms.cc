@@ -12,8 +12,9 @@ namespace {
 /// Checks run once a second. A probe starts every 2 checks and counts as hung after 5, so detection takes up to 7 s.
 constexpr int checks_between_probes = 2, checks_until_hung = 5;
 constexpr int checks_after_refusal = 10;
-/// At this slowdown, writes are delayed by about 5 ms. The alarm outlasts a short recovery, so that it does not flap.
-constexpr std::uint32_t alarming_slowdown_percent = 30;
+/// The delay at this slowdown is only 0.2 ms, which gives gossip time to spread the alarm before requests become slow.
+constexpr std::uint32_t alarming_slowdown_percent = 10;
+/// The alarm outlasts a short recovery, so that it does not flap.
 constexpr int checks_after_slowdown = 5;
 
 constexpr std::uint32_t alarm_bit(wire::Alarm alarm, bool is_raised) {
