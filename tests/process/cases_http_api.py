@@ -164,9 +164,7 @@ class RequestIds(ApiNode):
             self.assertEqual(sorted(sum(pool.map(increment, range(50)), [])), list(range(11, 511)))
         self.assertEqual([self.api.ok("counters", "increment", key="hot", request_id=late)["value"] for _ in range(2)], [511, 511])
 
-    def test_a_client_may_be_seconds_fast_and_otherwise_learns_by_how_much_it_is(self):
-        for _ in range(400):
-            self.api.ok("counters", "increment", key="fast", request_id=new_request_id(age_s=-5))
+    def test_a_client_with_a_fast_clock_learns_by_how_much_it_is_ahead(self):
         responses = (self.api.call("counters", "increment", {"key": "faster", "request_id": new_request_id(age_s=-3600)}) for _ in range(400))
         refused = next(response for response in responses if response.status != 200)
         self.assertEqual(refused.status, 410)

@@ -96,7 +96,7 @@ SerialResponse KeyChanges::apply(const SerialRequest& asked) {
     }
     if (!growth_refusal_.empty() && asked.kind == Kind::put && (!had_value || asked.value.size() > entry_.value.size()))
         return serial_failure(Code::no_space, growth_refusal_, false);
-    if (asked.written.us != 0) forget_all_requests();
+    if (asked.written.us != 0) forget_requests_in_value(asked.written);
     write(asked, asked.value, expiry_of(asked));
     note(asked, had_value ? Noted::replaced : Noted::made);
     SerialResponse out = shown(Outcome::done, false);
@@ -220,7 +220,7 @@ std::optional<SerialResponse> KeyChanges::check_age(const SerialRequest& asked, 
                               "the key has no record of this request_id, and its first six bytes are not a current "
                               "timestamp by the leader's clock: read the key to find out whether the write was applied",
                               true);
-    if (made > times_.now && !has_room_for_retry_ahead(made)) {
+    if (made > times_.now && !forgotten_.has_room_for_retry_ahead()) {
         error_message_ = kit::text("the timestamp in the request_id is ", (made.us - times_.now.us + 999) / 1000,
                                    " ms ahead of the leader's clock, and the key cannot record another such ID: "
                                    "correct the client's clock, and resend this request once its timestamp has passed");
@@ -231,13 +231,6 @@ std::optional<SerialResponse> KeyChanges::check_age(const SerialRequest& asked, 
         Code::invalid_request,
         "this request is older than the key's request history: read the key to find out whether the write was applied",
         true);
-}
-
-/// Too many dropped IDs from the future make the summary cover other clients' new IDs. That does no harm while the
-/// history can show that those IDs are new, so the history must not be about to drop a record from the future.
-bool KeyChanges::has_room_for_retry_ahead(WallTime id_time) const {
-    return forgotten_.has_room_for_retry_ahead() ||
-           (history_ != nullptr && id_time <= times_.now + tolerated_lead && history_->aged_until < times_.now);
 }
 
 bool KeyChanges::holds(const SerialRequest& asked) const {
@@ -334,11 +327,12 @@ void KeyChanges::forget_records() {
     }
 }
 
-/// Prepares for a restored value. That value reflects requests of which this key has no record, so a retry with any ID
-/// from before now must have an unknown outcome. Dropping the anchor makes every replica begin a new RecordHistory.
-void KeyChanges::forget_all_requests() {
+/// Prepares for a restored value, which reflects requests of which this key has no record. A retry of one of those must
+/// have an unknown outcome. Their IDs are dated before the value was `written`, apart from clock skew, and this limit
+/// keeps a fast clock here from rejecting new IDs. Dropping the anchor makes every replica begin a new RecordHistory.
+void KeyChanges::forget_requests_in_value(WallTime written) {
     for (std::size_t i = 0; i < entry_.record_count(); ++i) add_to_forgotten(kit::serial_record(entry_.records, i));
-    forgotten_.add_all_until(times_.now);
+    forgotten_.add_all_until(std::min(times_.now, written + wrong_clock_lead));
     entry_.records = {};
     noted_ = 0;
     history_ = nullptr;

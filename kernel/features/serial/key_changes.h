@@ -28,9 +28,6 @@ public:
     /// `young`. The records of the latest round of requests are always kept.
     static constexpr std::size_t records_least = 8, records_max = RecordHistory::busy_from;
     static constexpr Duration young = seconds(10);
-    /// A busy key accepts many retries whose IDs are ahead of the leader's clock by up to this much. A RecordHistory
-    /// outlives such a lead, and other clients are affected for no longer than the lead if the history is lost.
-    static constexpr Duration tolerated_lead = RecordHistory::idle_limit;
 
     /// `latest` is the key's current entry. It and all requests must outlive this object and its responses. `scratch`
     /// is a buffer for the records. `history`, if given, holds the older records that `latest` has dropped.
@@ -56,7 +53,6 @@ private:
     bool may_have_dropped(const SerialRequest& asked) const;
     SerialResponse as_recorded(const SerialRequest& asked, const kit::SerialRecord& record) const;
     std::optional<SerialResponse> check_age(const SerialRequest& asked, bool may_be_forgotten);
-    bool has_room_for_retry_ahead(WallTime id_time) const;
     bool holds(const SerialRequest& asked) const;
     SerialResponse shown(SerialResponse::Outcome outcome, bool with_value) const;
     WallTime expiry_of(const SerialRequest& asked) const;
@@ -69,7 +65,7 @@ private:
     void add_marker_if_needed();
     std::size_t records_needed() const;
     void forget_records();
-    void forget_all_requests();
+    void forget_requests_in_value(WallTime written);
     void add_to_forgotten(const kit::SerialRecord& record);
     bool may_be_timed(const RequestId& id) const;
     WallTime next_time() const;

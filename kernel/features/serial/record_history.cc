@@ -67,8 +67,7 @@ const RecordHistory::Log* RecordHistory::follow(const EntryKey& key, const kit::
     log.followed = now;
     if (!extend_log(log.records, records)) {
         log.records.assign(records);
-        log.complete_after = log.aged_until = entry.forgotten;
-        log.aged = 0;
+        log.complete_after = entry.forgotten;
     }
     trim(log);
     return &log;
@@ -77,16 +76,12 @@ const RecordHistory::Log* RecordHistory::follow(const EntryKey& key, const kit::
 /// Trims an oversized log to three quarters of its limit, which spreads the cost of copying over many requests.
 void RecordHistory::trim(Log& log) const {
     const std::size_t share = records_shared / logs_.size(), count = log.records.size() / record_bytes;
-    for (; log.aged + share / 2 < count; ++log.aged)
-        if (const kit::SerialRecord record = kit::serial_record(log.records, log.aged); record.timed)
-            log.aged_until = std::max(log.aged_until, kit::time_of(record.id));
     if (count <= share) return;
     const std::size_t dropped = count - share * 3 / 4;
     for (std::size_t i = 0; i < dropped; ++i)
         if (const kit::SerialRecord record = kit::serial_record(log.records, i); record.timed)
             log.complete_after = std::max(log.complete_after, kit::time_of(record.id));
     log.records = log.records.substr(dropped * record_bytes);
-    log.aged -= dropped;
 }
 
 }  // namespace ashlar::serial

@@ -46,10 +46,6 @@ public:
         /// The log has the record of every request whose ID carries a timestamp later than this.
         WallTime complete_after{0};
         Instant followed;
-        /// The first `aged` records are followed by half of the log's capacity, so they are the next to be dropped.
-        std::size_t aged = 0;
-        /// The value that `complete_after` will have when the aged records have been dropped.
-        WallTime aged_until{0};
     };
 
     /// Adds the records of an entry that this node stores or builds on to the key's log. Returns the log, which is

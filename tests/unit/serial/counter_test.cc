@@ -283,17 +283,16 @@ TEST_F(SerialCounterKey, AMarkerDoesNotDisplaceOneOfTheLastEightRequests) {
     EXPECT_EQ(result_of(mine), first);
 }
 
-TEST_F(SerialCounterKey, AClientWhoseClockIsSecondsFastCanKeepAKeyBusyWithoutAffectingOthers) {
-    const auto first = add_ahead(seconds(5));
-    result_of(first);
+TEST_F(SerialCounterKey, AClientWhoseClockIsFastDoesNotAffectOthersEvenIfTheLeaderRestarts) {
     for (int i = 0; i < 700; ++i) {
         now_ = now_ + milliseconds(10);
-        if (i == 600) replica_takes_over();
-        for (const auto& answer : round({add_ahead(seconds(5)), add_ahead(seconds(5)), add(), retry(add())}))
-            ASSERT_EQ(answer.result.outcome, Ending::applied) << i;
+        if (i % 200 == 199) leader_ = {};
+        round({add_ahead(seconds(5)), add_ahead(seconds(5))});
+        // The summary of forgotten IDs has a few false positives, so one of several new IDs must get through.
+        bool is_applied = false;
+        for (int tries = 0; tries < 4 && !is_applied; ++tries) is_applied = result_of(add()).outcome == Ending::applied;
+        ASSERT_TRUE(is_applied) << i;
     }
-    EXPECT_EQ(result_of(first), applied(1));
-    EXPECT_EQ(stored().value, "2801");
 }
 
 TEST_F(SerialCounterKey, AClientWhoseClockIsTooFastLearnsByHowMuchAndCanResendItsRequestLater) {
@@ -304,16 +303,15 @@ TEST_F(SerialCounterKey, AClientWhoseClockIsTooFastLearnsByHowMuchAndCanResendIt
     EXPECT_EQ(result_of(request).outcome, Ending::applied);
 }
 
-TEST_F(SerialCounterKey, IdsFromTheFutureAreRejectedBeforeTheyOverflowTheHistory) {
-    const WallTime began = now_;
-    for (std::size_t sent = 0; sent < RecordHistory::records_shared; sent += 256) {
-        std::vector<SerialRequest> requests;
-        while (requests.size() < 256) requests.push_back(add_ahead(seconds(5)));
-        round(requests);
-    }
-    EXPECT_NE(last_error_.find("is 5000 ms ahead"), std::string::npos) << last_error_;
-    now_ = began + milliseconds(5'010);
-    EXPECT_EQ(result_of(add()).outcome, Ending::applied);
+TEST_F(SerialCounterKey, ARestoreUnderAFastClockDoesNotRejectNewIdsOnceTheClockIsCorrected) {
+    const auto in_backup = retry(add());
+    const SerialRequest restored = restore("7");
+    const WallTime right = now_ + seconds(600);
+    now_ = right + seconds(3'600);
+    result_of(restored);
+    now_ = right;
+    EXPECT_EQ(result_of(retry(add())), applied(8));
+    EXPECT_TRUE(is_unknown(in_backup));
 }
 
 TEST_F(SerialCounterKey, ARestoredCounterDoesNotCountARetryFromBeforeTheRestore) {
