@@ -287,7 +287,9 @@ TEST_F(SerialCounterKey, AClientWhoseClockIsFastDoesNotAffectOthersEvenIfTheLead
     for (int i = 0; i < 700; ++i) {
         now_ = now_ + milliseconds(10);
         if (i % 200 == 199) leader_ = {};
-        round({add_ahead(seconds(5)), add_ahead(seconds(5))});
+        std::vector<SerialRequest> ahead;
+        while (ahead.size() < 20) ahead.push_back(add_ahead(seconds(5)));
+        round(ahead);
         // The summary of forgotten IDs has a few false positives, so one of several new IDs must get through.
         bool is_applied = false;
         for (int tries = 0; tries < 4 && !is_applied; ++tries) is_applied = result_of(add()).outcome == Ending::applied;
