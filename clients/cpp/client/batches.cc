@@ -208,7 +208,7 @@ std::size_t Table::remove_many(const std::vector<std::string>& keys) const {
             if ((key - keys.begin()) % read_max == 0 && keys.end() - key >= read_min)
                 read = read_to_remove(*this, {key, key + std::min(keys.end() - key, read_max)});
             auto known = read.extract(*key);
-            removed += (known ? remove(known.mapped()) : remove(*key)) ? 1 : 0;
+            removed += (known ? remove(known.mapped()) : remove_key(*this, *key, true)) ? 1 : 0;
         } catch (Error& error) {
             error.failed_keys = std::move(invalid.failed_keys);
             // Only an invalid request concerns this key alone. After any other error, the rest would fail too.

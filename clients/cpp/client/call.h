@@ -113,4 +113,7 @@ private:
     std::string key_;
 };
 
+/// Implements Table::remove. With `skips_missing`, as in bulk removals, nothing is sent for a key that seems missing.
+bool remove_key(const Table& table, const std::string& key, bool skips_missing);
+
 }  // namespace ashlar::client

@@ -173,13 +173,13 @@ Entry Table::update(const std::string& key, const std::function<std::string(std:
     throw Unavailable("the update conflicted with other writes until its timeout", api.ERROR_CONFLICT);
 }
 
-bool Table::remove(const std::string& key) const {
-    Call call(*this);
+bool remove_key(const Table& table, const std::string& key, bool skips_missing) {
+    Call call(table);
     if (auto old = read_to_replace(call, key)) {
         if (old->exists) return remove_entry(call, *old);
         // Send the remove even if the key seems missing: a node whose clock is fast reports a live value as expired.
         try {
-            if (!old->context.empty()) remove_entry(call, *old);
+            if (!skips_missing && !old->context.empty()) remove_entry(call, *old);
         } catch (const Error& error) {
             if (!is_write_refused(error)) throw;
         }
@@ -188,6 +188,10 @@ bool Table::remove(const std::string& key) const {
     thrift::RemoveRequest request;
     request.__set_key(key);
     return call.send(&Client::remove, request, Resend::if_serial).found;
+}
+
+bool Table::remove(const std::string& key) const {
+    return remove_key(*this, key, false);
 }
 
 bool Table::remove(Entry& entry) const {
