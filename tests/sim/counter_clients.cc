@@ -1,5 +1,6 @@
 #include "counter_clients.h"
 
+#include "kit/copy_id.h"
 #include "kit/text.h"
 #include "serial_clients.h"
 
@@ -29,7 +30,22 @@ void CounterClients::begin_crowd() {
     counter.marks_every_attempt = random_.one_in(2);
     if (random_.one_in(4)) counter.clock_lead = up_to(seconds(12));
     for (std::uint64_t clients = 4 + random_.below(100); clients > 0; --clients) begin(counter);
+    if (random_.one_in(4)) town_.agenda.in(up_to(milliseconds(500)), [this, &counter] { mark_as_copy(counter); });
     live();
+}
+
+/// Makes the key forget its requests, as a mirror does. No retry may then count again or be settled as not applied.
+void CounterClients::mark_as_copy(const Counter& counter) {
+    if (town_.closed) return;
+    OwnedOrder order;
+    order.call = port::Call::settle;
+    order.table = SerialClients::table;
+    order.item.key = counter.name;
+    order.request = timed_request_id(any_machine().wall() + up_to(milliseconds(20)), random_);
+    std::ranges::copy(kit::copy_mark, order.request.bytes.begin() + kit::copy_mark_offset);
+    order.repeated = true;
+    town_.trace.note(town_.agenda.now(), counter.name, " is marked as a copy");
+    any_machine().send(order, [](const OwnedAnswer&) {});
 }
 
 void CounterClients::begin(Counter& counter) {

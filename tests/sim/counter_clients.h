@@ -46,6 +46,7 @@ private:
 
     void begin_crowd();
     void begin(Counter& counter);
+    void mark_as_copy(const Counter& counter);
     void attempt(const Shared& call);
     void handle_answer(const Shared& call, const OwnedAnswer& answer);
     void retry(const Shared& call);

@@ -293,7 +293,7 @@ Verdict run_with_counters(std::uint64_t seed, Sabotage sabotage) {
 }
 
 TEST(Simulator, AHistoryThatIsJoinedAtTheWrongMarkerIsNoticed) {
-    const auto seed = noticing_seed(Planted{Sabotage::reuse_marker, "reuse_marker", 3}, run_with_counters);
+    const auto seed = noticing_seed(Planted{Sabotage::reuse_marker, "reuse_marker", 17}, run_with_counters);
     ASSERT_TRUE(seed) << "a thousand seeds did not notice";
     EXPECT_FALSE(run_with_counters(*seed, Sabotage::none).complaint) << "seed " << *seed;
 }

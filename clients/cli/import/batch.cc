@@ -2,11 +2,18 @@
 
 #include <chrono>
 
+#include "client/retries.h"
+#include "kit/copy_id.h"
+
 namespace ashlar::cli::import {
 
 std::int64_t now_us() {
     using namespace std::chrono;
     return duration_cast<std::chrono::microseconds>(system_clock::now().time_since_epoch()).count();
+}
+
+std::string new_copy_id() {
+    return kit::copy_id(WallTime{now_us()}, client::new_request_id());
 }
 
 /// A value that expires within this time is sent with a relative TTL and without its absolute expiry time. A node whose

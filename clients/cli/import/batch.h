@@ -60,5 +60,7 @@ struct Habits {
 /// Converts an expiry time to a TTL of at least one second.
 std::int64_t seconds_left(std::int64_t expires_us, std::int64_t now_us);
 std::int64_t now_us();
+/// Returns a request ID which tells a serial table that the write is a copy (kit/copy_id.h).
+std::string new_copy_id();
 
 }  // namespace ashlar::cli::import

@@ -64,7 +64,7 @@ Result<Done> Pipeline::send(Batch batch) {
     flight.batch = std::move(batch);
     flight.batch.stored.assign(flight.batch.records.size(), false);
     flight.batch.contexts.assign(flight.batch.records.size(), {});
-    flight.request_id = new_request_id();
+    flight.request_id = new_copy_id();
     if (flight.batch.records.empty()) return Done{};
     const auto request = request_of(flight, all_of(flight.batch));
     flight.awaited = true;

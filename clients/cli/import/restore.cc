@@ -160,7 +160,7 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
                                                             course.at == At::write && course.written > 0 &&
                                                             !earlier.empty() && course.context != earlier.back()) {
         course.context = earlier.back();
-        course.request_id = new_request_id();
+        course.request_id = new_copy_id();
         return true;
     }
     if (error_code != 0) {
@@ -174,7 +174,7 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
         }
         return true;
     }
-    course.request_id = new_request_id();
+    course.request_id = new_copy_id();
     const bool there = course.at == At::look && habits_.fills_gaps && reply.found;
     if (course.at == At::write || there) {
         if (course.at == At::write && !course.writes[course.written].operation)

@@ -49,7 +49,7 @@ private:
         bool replaces = false;  ///< With Habits::fills_gaps, the key has older values that must be replaced.
         /// The causal context of the key's existing value or, once that is removed, of the removal.
         std::string context;
-        std::string request_id = new_request_id();
+        std::string request_id = new_copy_id();
         std::string why;
     };
     struct Reply {

@@ -55,6 +55,10 @@ public:
     /// must be read again. Without a fence, the writes are those of an ordinary client.
     virtual Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
                                    const std::string& request_id) = 0;
+    /// Tells a serial table that the entries' keys are copies, as write() does, but leaves their values and write times
+    /// as they are.
+    virtual Result<Outcomes> mark_as_copies(std::span<const Entry> entries, const std::optional<Fence>& fence,
+                                            const std::string& request_id) = 0;
     virtual void try_another_node() = 0;
     /// A counter that rises whenever a call uses a new connection to the table's cluster.
     virtual std::int64_t connections() const = 0;

@@ -7,7 +7,6 @@
 #include "kit/table_settings.h"
 #include "mirror/context.h"
 #include "mirror/link.h"
-#include "mirror/remote_writes.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::mirror {
@@ -159,8 +158,7 @@ Result<KeyPage> RemoteTable::list(const std::string& prefix, const std::optional
     return out;
 }
 
-Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::optional<Fence>& fence,
-                                    const std::string& request_id) {
+WriteRules RemoteTable::write_rules(const std::optional<Fence>& fence, const std::string& request_id) const {
     WriteRules rules{name, options, request_id, kind == client::TableKind::serial, holds_crdts, entry_bytes_max_, 0};
     rules.options.__isset.mirror_term = false;
     // A write without a fence comes from --copy-back, which must not overwrite a concurrent write. In a last-write-wins
@@ -175,7 +173,17 @@ Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::o
         // The table is marked as a mirror target, so its nodes are new enough to replace a CRDT in a single operation.
         rules.replacement_bytes_max = std::min(frame_bytes_max_ / 2, whole_crdt_bytes_max);
     }
-    return write_entries(session, rules, entries);
+    return rules;
+}
+
+Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::optional<Fence>& fence,
+                                    const std::string& request_id) {
+    return write_entries(session, write_rules(fence, request_id), entries);
+}
+
+Result<Outcomes> RemoteTable::mark_as_copies(std::span<const Entry> entries, const std::optional<Fence>& fence,
+                                             const std::string& request_id) {
+    return mark_entries(session, write_rules(fence, request_id), entries);
 }
 
 RemoteRecords::RemoteRecords(Session& session, std::string target)

@@ -14,7 +14,7 @@ using Expiry = import::Expiry;
 constexpr std::size_t writes_in_flight = 200;
 
 struct KeyWrite {
-    enum class Kind : std::uint8_t { remove, put, put_if, operation };
+    enum class Kind : std::uint8_t { remove, put, put_if, operation, mark };
     Kind kind = Kind::remove;
     std::string value = {};
     Expiry expiry = {0, {}};
@@ -69,11 +69,11 @@ Result<std::vector<KeyWrite>> writes_of(const WriteRules& rules, const Entry& en
     return out;
 }
 
-/// Returns the options for one write. A serial table needs no request ID, because the write is conditional.
+/// Returns the options for one write. A serial table gets one write for each key, so its keys share the ID of the copy.
 thrift::RequestOptions options_of_write(const WriteRules& rules, const std::string& key, std::size_t number) {
     thrift::RequestOptions out = rules.options;
-    if (rules.is_serial) return out;
     out.__set_request_id(rules.request_id);
+    if (rules.is_serial) return out;
     std::uint64_t mark = kit::hash64(key) + number;
     for (std::size_t i = 8; i < out.request_id.size(); ++i, mark >>= 8) out.request_id[i] ^= static_cast<char>(mark);
     return out;
@@ -91,6 +91,11 @@ void send_write(thrift::AshlarClient& client, const WriteRules& rules, const Key
         address(request);
         request.__set_context(one.context);
         client.send_remove(request);
+    } else if (write.kind == KeyWrite::Kind::mark) {
+        thrift::SettleRequest request;
+        address(request);
+        request.__set_request_id(rules.request_id);
+        client.send_settle(request);
     } else if (write.kind == KeyWrite::Kind::put_if) {
         thrift::PutIfRequest request;
         address(request);
@@ -109,12 +114,24 @@ void send_write(thrift::AshlarClient& client, const WriteRules& rules, const Key
     }
 }
 
-Result<Done> receive_write(thrift::AshlarClient& client, KeyWrites& one) try {
+/// Returns the outcome of a write that has failed. If a serial key cannot tell whether it has applied the write, the
+/// key must be read again. A mark gets that response only from a node before 0.15.0, which has no use for it.
+Result<Done> outcome_of_failure(const WriteRules& rules, const KeyWrites& one, Failure why, bool may_have_landed) {
+    if (!rules.is_serial || !may_have_landed || why.error_code != client::api.ERROR_INVALID_REQUEST) return why;
+    if (one.writes[one.next].kind == KeyWrite::Kind::mark) return Done{};
+    why.error_code = client::api.ERROR_CONFLICT;
+    return why;
+}
+
+Result<Done> receive_write(thrift::AshlarClient& client, const WriteRules& rules, KeyWrites& one) try {
     const KeyWrite::Kind kind = one.writes[one.next].kind;
     if (kind == KeyWrite::Kind::remove) {
         thrift::RemoveResponse answer;
         client.recv_remove(answer);
         one.context = answer.context;
+    } else if (kind == KeyWrite::Kind::mark) {
+        thrift::SettleResponse answer;
+        client.recv_settle(answer);
     } else if (kind == KeyWrite::Kind::put_if) {
         thrift::PutIfResponse answer;
         client.recv_put_if(answer);
@@ -127,7 +144,7 @@ Result<Done> receive_write(thrift::AshlarClient& client, KeyWrites& one) try {
     }
     return Done{};
 } catch (const thrift::StoreError& refusal) {
-    return refused(refusal);
+    return outcome_of_failure(rules, one, refused(refusal), refusal.may_have_landed);
 }
 
 Result<Done> send_one_by_one(Session& session, const WriteRules& rules, std::vector<KeyWrites> open, Outcomes& out) {
@@ -138,7 +155,7 @@ Result<Done> send_one_by_one(Session& session, const WriteRules& rules, std::vec
         const std::span some = std::span(open).first(std::min(open.size(), writes_in_flight));
         const auto replies = session.data.ask(Repeat::never, [&](thrift::AshlarClient& client) {
             for (const KeyWrites& one : some) send_write(client, rules, one);
-            for (KeyWrites& one : some) out[one.place] = receive_write(client, one);
+            for (KeyWrites& one : some) out[one.place] = receive_write(client, rules, one);
             return Replies{};
         });
         if (!replies) return replies.failure();
@@ -164,7 +181,8 @@ Result<Done> send_as_batch(Session& session, const WriteRules& rules, std::vecto
     if (!answer) return answer.failure();
     if (answer->items.size() != puts.size()) return failed("the node did not answer for every key of a batch");
     for (std::size_t i = 0; i < puts.size(); ++i)
-        if (answer->items[i].status != client::api.STATUS_OK) out[puts[i].place] = failure_of_item(answer->items[i]);
+        if (const thrift::MultiPutItem& item = answer->items[i]; item.status != client::api.STATUS_OK)
+            out[puts[i].place] = outcome_of_failure(rules, puts[i], failure_of_item(item), item.may_have_landed);
     return Done{};
 }
 
@@ -186,6 +204,15 @@ Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::s
     auto done = send_one_by_one(session, rules, std::move(others), out);
     if (done) done = send_as_batch(session, rules, std::move(puts), out);
     if (!done) return done.failure();
+    return out;
+}
+
+Result<Outcomes> mark_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries) {
+    Outcomes out(entries.size(), Done{});
+    std::vector<KeyWrites> marks;
+    for (std::size_t i = 0; i < entries.size(); ++i)
+        marks.push_back({i, entries[i].key, "", {KeyWrite{KeyWrite::Kind::mark}}});
+    if (auto done = send_one_by_one(session, rules, std::move(marks), out); !done) return done.failure();
     return out;
 }
 

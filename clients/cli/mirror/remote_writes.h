@@ -33,5 +33,7 @@ Failure failure_of_item(const Item& item) {
 
 /// Writes the entries. In a serial table, an entry with an empty context is stored only if its key does not exist.
 Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries);
+/// Sends a `settle` for each entry's key. With the ID of a copy (kit/copy_id.h), that marks the key as a copy.
+Result<Outcomes> mark_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries);
 
 }  // namespace ashlar::cli::mirror

@@ -2,6 +2,7 @@
 
 #include <numeric>
 
+#include "kit/copy_id.h"
 #include "mirror/difference.h"
 #include "output/byte_text.h"
 
@@ -18,9 +19,21 @@ Failure about_key(const Entry& entry, Failure why) {
     return why;
 }
 
+/// Returns the request ID for a write to a serial table. Clients may agree with either cluster's clock, so it is dated
+/// by the later one, unless that is too far ahead to be right.
+std::string copy_id_for(Link& link, Side side) {
+    const Time now = link.host.now();
+    const std::int64_t own_us = link.clock_at(side, now);
+    const std::int64_t later_us = std::max(link.clock_at(Side::source, now), link.clock_at(Side::target, now));
+    // What --copy-back writes to the source is not recent, and applications are using that table.
+    const std::int64_t lead_us = side == Side::target ? client_lead_us : 0;
+    const bool is_credible = later_us + lead_us < own_us + clock_tolerance_us;
+    return kit::copy_id(WallTime{(is_credible ? later_us : own_us) + lead_us}, link.host.new_request_id());
+}
+
 }  // namespace
 
-Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries) {
+Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries, WriteCall call) {
     Outcomes out(entries.size(), Done{});
     std::vector<std::size_t> places(entries.size());
     std::iota(places.begin(), places.end(), std::size_t{0});
@@ -30,7 +43,9 @@ Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vect
         if (auto held = lock.renew(); !held) return held;
         if (side == Side::target) lock.note_write();
         const auto fence = side == Side::target ? std::optional(lock.fence()) : std::nullopt;
-        const auto outcomes = link.table(side).write(entries, fence, request_id);
+        Table& table = link.table(side);
+        const bool is_serial = table.kind == client::TableKind::serial;
+        const auto outcomes = (table.*call)(entries, fence, is_serial ? copy_id_for(link, side) : request_id);
         if (!outcomes) return outcomes.failure();
         Result<Done> result = Done{};
         std::vector<Entry> open;
@@ -122,21 +137,30 @@ Result<Done> Writer::compare(const Tasks& tasks) {
             !std::exchange(has_dropped_siblings_, true))
             link_.host.remark("(the target table cannot hold siblings, so it gets the most recent one)");
         task.found = std::move((*found)[i]);
-        task.is_done = is_mirrored(task.wanted->values, task.found.values);
-        task.was_different = task.was_different || !task.is_done;
+        task.is_equal = is_mirrored(task.wanted->values, task.found.values);
+        task.is_done = task.is_equal && link_.target.kind != client::TableKind::serial;
+        task.was_different = task.was_different || !task.is_equal;
     }
     return Done{};
 }
 
-Result<Done> Writer::write(const Tasks& tasks, Result<Done>& refusal) {
+Result<Done> Writer::write(Tasks tasks, Result<Done>& refusal) {
+    refusal = Done{};
+    const auto equal =
+        std::stable_partition(tasks.begin(), tasks.end(), [](const Task* one) { return !one->is_equal; });
+    if (auto sent = send({tasks.begin(), equal}, &Table::write, refusal); !sent) return sent;
+    return send({equal, tasks.end()}, &Table::mark_as_copies, refusal);
+}
+
+Result<Done> Writer::send(std::span<Task* const> tasks, WriteCall call, Result<Done>& refusal) {
+    if (tasks.empty()) return Done{};
     std::vector<Entry> entries;
     for (const Task* task : tasks)
         entries.emplace_back(*task->wanted).context = context_to_replace(task->found, link_.target.kind);
-    const auto outcomes = write_persistently(link_, lock_, Side::target, std::move(entries));
+    const auto outcomes = write_persistently(link_, lock_, Side::target, std::move(entries), call);
     if (!outcomes) return outcomes.failure();
-    refusal = Done{};
     for (std::size_t i = 0; i < tasks.size(); ++i) {
-        tasks[i]->is_done = (*outcomes)[i] && is_simple(tasks[i]->wanted->values);
+        tasks[i]->is_done = (*outcomes)[i] && (tasks[i]->is_equal || is_simple(tasks[i]->wanted->values));
         if (!(*outcomes)[i]) refusal = (*outcomes)[i];
     }
     return Done{};

@@ -2,17 +2,22 @@
 //
 // Each round reads the target, skips the keys that are equal, and writes the others with the context of that read. A
 // key is read again unless a single acknowledged write has made it equal, so applying the same changes twice is
-// harmless.
+// harmless. In a serial table, a key that is equal is still marked as a copy, because the source may have applied
+// requests that cancel each other out.
 #pragma once
 
 #include "mirror/lock.h"
 
 namespace ashlar::cli::mirror {
 
-/// Writes entries, and retries transient failures. A retry keeps its request ID, so that a delayed first attempt cannot
-/// become a sibling of the retry. Returns for each entry whether it was acknowledged, or else why it must be read
-/// again. Fails with ERROR_NO_SPACE if the table is full.
-Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries);
+/// Table::write or Table::mark_as_copies.
+using WriteCall = decltype(&Table::write);
+
+/// Writes entries, and retries transient failures. Unless the table is serial, a retry keeps its request ID, so that a
+/// delayed first attempt cannot become a sibling of the retry. Returns for each entry whether it was acknowledged, or
+/// else why it must be read again. Fails with ERROR_NO_SPACE if the table is full.
+Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries,
+                                    WriteCall call = &Table::write);
 
 class Writer {
 public:
@@ -29,7 +34,7 @@ private:
     struct Task {
         Entry* wanted = nullptr;
         bool is_unexplained = false;
-        bool is_done = false, was_different = false;
+        bool is_done = false, is_equal = false, was_different = false;
         Entry found = {};
     };
     using Tasks = std::vector<Task*>;
@@ -37,7 +42,8 @@ private:
     Result<std::optional<std::string>> apply_batch(std::span<Entry> changes, Removes removes);
     Result<Done> compare(const Tasks& tasks);
     /// Writes one round. Sets `refusal` to the error of the last key that was rejected, or to Done if none was.
-    Result<Done> write(const Tasks& tasks, Result<Done>& refusal);
+    Result<Done> write(Tasks tasks, Result<Done>& refusal);
+    Result<Done> send(std::span<Task* const> tasks, WriteCall call, Result<Done>& refusal);
 
     Link& link_;
     Lock& lock_;

@@ -4,6 +4,7 @@
 
 #include "features/serial/counter.h"
 #include "features/serial/steady_expiry.h"
+#include "kit/copy_id.h"
 #include "kit/hash.h"
 #include "kit/text.h"
 
@@ -27,7 +28,7 @@ constexpr std::size_t marker_distance = KeyChanges::records_max / 2;
 bool is_marked_as_timed(const RequestId& id) {
     RequestId marked = id;
     mark_as_timed(marked);
-    return marked.bytes == id.bytes;
+    return marked.bytes == id.bytes || kit::is_copy_id(id);
 }
 
 std::uint64_t serial_writer(const RequestId& id) {
@@ -43,6 +44,14 @@ std::uint32_t serial_fingerprint(const SerialRequest& asked) {
 /// The time of the version that a request wrote. The records of removes and increments do not have it.
 WallTime written_time(const kit::SerialRecord& record) {
     return stored_result(record).outcome == wire::IncrementResult::Outcome::none ? record.time : WallTime{0};
+}
+
+/// Returns the time up to which the requests behind a restored or copied value may be dated. The limits keep one fast
+/// clock from making the key reject new IDs for long.
+WallTime latest_request_in_copy(const SerialRequest& asked, WallTime now) {
+    if (asked.written.us != 0) return std::min(now, asked.written + wrong_clock_lead);
+    const WallTime claimed = kit::time_of(asked.request);
+    return claimed > now + wrong_clock_lead ? now : std::max(now, claimed);
 }
 
 SerialResponse serial_failure(Code code, View detail, bool may_have_landed) {
@@ -84,6 +93,11 @@ SerialResponse KeyChanges::apply(const SerialRequest& asked) {
         if (entry_.writer > 1) out.writer = entry_.writer;
         return out;
     }
+    // A mirror sends this for a key that needs no write, because its requests have left it with an equal value.
+    if (asked.kind == Kind::settle && kit::is_copy_id(asked.request)) {
+        forget_requests_in_copy(asked);
+        return shown(Outcome::refused, false);
+    }
     if (auto earlier = recall(asked)) return *earlier;
     if (asked.kind == Kind::settle || !holds(asked)) {
         if (asked.repeated) note(asked, Noted::refused);
@@ -96,7 +110,7 @@ SerialResponse KeyChanges::apply(const SerialRequest& asked) {
     }
     if (!growth_refusal_.empty() && asked.kind == Kind::put && (!had_value || asked.value.size() > entry_.value.size()))
         return serial_failure(Code::no_space, growth_refusal_, false);
-    if (asked.written.us != 0) forget_requests_in_value(asked.written);
+    if (asked.written.us != 0 || kit::is_copy_id(asked.request)) forget_requests_in_copy(asked);
     write(asked, asked.value, expiry_of(asked));
     note(asked, had_value ? Noted::replaced : Noted::made);
     SerialResponse out = shown(Outcome::done, false);
@@ -327,15 +341,15 @@ void KeyChanges::forget_records() {
     }
 }
 
-/// Prepares for a restored value, which reflects requests of which this key has no record. A retry of one of those must
-/// have an unknown outcome. Their IDs are dated before the value was `written`, apart from clock skew, and this limit
-/// keeps a fast clock here from rejecting new IDs. Dropping the anchor makes every replica begin a new RecordHistory.
-void KeyChanges::forget_requests_in_value(WallTime written) {
+/// Prepares for a restored or copied value, which reflects requests of which this key has no record. A retry of one of
+/// those must have an unknown outcome. Dropping the anchor makes every replica begin a new RecordHistory.
+void KeyChanges::forget_requests_in_copy(const SerialRequest& asked) {
     for (std::size_t i = 0; i < entry_.record_count(); ++i) add_to_forgotten(kit::serial_record(entry_.records, i));
-    forgotten_.add_all_until(std::min(times_.now, written + wrong_clock_lead));
+    forgotten_.add_all_until(latest_request_in_copy(asked, times_.now));
     entry_.records = {};
     noted_ = 0;
     history_ = nullptr;
+    changed_ = true;
 }
 
 void KeyChanges::add_to_forgotten(const kit::SerialRecord& record) {

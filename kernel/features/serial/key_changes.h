@@ -65,7 +65,7 @@ private:
     void add_marker_if_needed();
     std::size_t records_needed() const;
     void forget_records();
-    void forget_requests_in_value(WallTime written);
+    void forget_requests_in_copy(const SerialRequest& asked);
     void add_to_forgotten(const kit::SerialRecord& record);
     bool may_be_timed(const RequestId& id) const;
     WallTime next_time() const;

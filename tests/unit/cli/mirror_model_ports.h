@@ -196,13 +196,25 @@ public:
         return out;
     }
 
+    Result<Outcomes> mark_as_copies(std::span<const Entry> entries, const std::optional<Fence>& fence,
+                                    const std::string&) override {
+        if (auto reached = process_.reach(cluster_); !reached) return reached.failure();
+        if (process_.loses_response()) return refusal_with(client::api.ERROR_TIMED_OUT);
+        return Outcomes(entries.size(), check_fence(fence));
+    }
+
 private:
     std::int64_t clock_us() const { return world_.now_us_ + cluster_.skew_us; }
 
-    Result<Done> write_one(const Entry& entry, const std::optional<Fence>& fence) {
+    Result<Done> check_fence(const std::optional<Fence>& fence) const {
         const bool is_late = fence && fence->until_us && *fence->until_us < clock_us();
         if ((fence && process_.refuses(fence->term)) || (is_late && world_.bug_ != Bug::ignores_leases))
             return refusal_with(client::api.ERROR_CONFLICT);
+        return Done{};
+    }
+
+    Result<Done> write_one(const Entry& entry, const std::optional<Fence>& fence) {
+        if (auto admitted = check_fence(fence); !admitted) return admitted;
         const Entry found = process_.entry_of(cluster_, entry.key, clock_us());
         const bool is_as_read = entry.context.empty() ? found.values.empty() : entry.context == found.context;
         // A mirror's write to a last-write-wins table is unconditional. Only the fencing check above can reject it.

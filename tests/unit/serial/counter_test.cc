@@ -7,6 +7,7 @@
 #include <deque>
 
 #include "features/serial/key_changes.h"
+#include "kit/copy_id.h"
 #include "test_cluster.h"
 
 namespace ashlar::serial {
@@ -66,6 +67,16 @@ protected:
         out.kind = SerialRequest::Kind::put;
         out.value = value;
         out.written = now_;
+        return out;
+    }
+    /// Returns the write of a mirror or an import, whose clock is `lead` ahead.
+    SerialRequest copy(SerialRequest::Kind kind, View value = {}, Duration lead = {}) {
+        SerialRequest out = add();
+        out.kind = kind;
+        out.value = value;
+        out.repeated = kind == SerialRequest::Kind::settle;
+        const Bytes ordinary = std::to_string(1'000'000'000'000'000 + ids_);
+        std::ranges::copy(kit::copy_id(now_ + lead, ordinary), out.request.bytes.begin());
         return out;
     }
     static SerialRequest retry(SerialRequest request) {
@@ -333,6 +344,47 @@ TEST_F(SerialCounterKey, ARestoredCounterDoesNotCountARetryFromBeforeTheRestore)
         EXPECT_TRUE(is_unknown(settle(in_backup)));
         EXPECT_EQ(stored().value, "159");
     }
+}
+
+TEST_F(SerialCounterKey, ARetryFromBeforeACopyHasAnUnknownOutcome) {
+    using Kind = SerialRequest::Kind;
+    for (const auto& [kind, next] : {std::pair{Kind::put, 8}, {Kind::remove, 1}, {Kind::settle, 201}}) {
+        const auto at_source = retry(add());
+        entry_.clear();
+        now_ = now_ + seconds(20);
+        others_add(200, 1, true);
+        round({copy(kind, "7")});
+        EXPECT_TRUE(is_unknown(at_source));
+        EXPECT_TRUE(is_unknown(settle(at_source)));
+        EXPECT_EQ(result_of(retry(add())), applied(next));
+        others_add(3, 50, true);
+        replica_takes_over();
+        EXPECT_TRUE(is_unknown(at_source));
+    }
+}
+
+TEST_F(SerialCounterKey, ACopyIsAppliedOnceAndItsDateDoesNotBecomeTheFencingToken) {
+    const auto copied = copy(SerialRequest::Kind::put, "7", seconds(30));
+    const WallTime token = now_;
+    EXPECT_EQ(round({copied}).front().time, token);
+    EXPECT_EQ(result_of(add()), applied(8));
+    EXPECT_EQ(round({retry(copied)}).front().time, token);
+    const Dot version = stored().dot();
+    round({copy(SerialRequest::Kind::settle)});
+    EXPECT_EQ(stored().dot(), version);
+    EXPECT_EQ(stored().value, "8");
+}
+
+TEST_F(SerialCounterKey, ACopyCoversRequestsUpToTheLaterClockUnlessThatIsFarAhead) {
+    const auto on_time = retry(add()), ahead = add_ahead(seconds(29));
+    round({copy(SerialRequest::Kind::put, "7", seconds(-30))});
+    EXPECT_TRUE(is_unknown(on_time));
+    round({copy(SerialRequest::Kind::put, "7", seconds(3'600))});
+    EXPECT_EQ(result_of(retry(add())), applied(8));
+    round({copy(SerialRequest::Kind::put, "7", seconds(30))});
+    EXPECT_TRUE(is_unknown(ahead));
+    now_ = now_ + seconds(30);
+    EXPECT_EQ(result_of(retry(add())), applied(8));
 }
 
 port::Request incrementing() {
