@@ -5,6 +5,7 @@
 
 const { AshlarError, CODES, isWriteRefused, Rejected } = require('./lib/errors.js')
 const { SPARE } = require('./lib/expiry.js')
+const { growsTooLarge, saveInParts } = require('./lib/session-parts.js')
 const { Predecessor, snapshot } = require('./lib/session-predecessor.js')
 const { changed, codec, compressed, joined, valuesOf } = require('./lib/session-records.js')
 const { connect } = require('./lib/store.js')
@@ -102,7 +103,8 @@ function sessionStore(session, options = {}) {
 
   /**
    * Saves changes to a session's keys. If the record is too large, this retries without the tombstones of removed keys, and then with
-   * compression. The TTL follows from the stored cookie, which another request may have changed.
+   * compression. If concurrent writes have made it too large even for that, it is stored in parts. The TTL follows from the stored cookie,
+   * which another request may have changed.
    * @param {any} entry
    * @param {Map<string, any>} written
    * @param {string[]} removed
@@ -121,9 +123,11 @@ function sessionStore(session, options = {}) {
         return await table.save(entry, { ttl: secondsOf(life * SPARE) })
       } catch (why) {
         entry.value = there
-        if (!(why instanceof Rejected && why.code === CODES.INVALID_REQUEST) || form === forms.at(-1)) throw why
+        if (!(why instanceof Rejected && why.code === CODES.INVALID_REQUEST)) throw why
+        if (form === forms.at(-1) && (entry.siblings.length < 2 || growsTooLarge(there, form))) throw why
       }
     }
+    await saveInParts(table, entry, records[0], secondsOf(life * SPARE))
   }
 
   /** @param {any} entry @param {string} [next] the session's new ID */

@@ -22,6 +22,11 @@ def before_the_marker(work):
 class KeptAtLogin:
     """Cases for frameworks in which a session keeps its keys when it gets a new ID."""
 
+    def test_a_login_keeps_a_session_that_has_merged_beyond_the_size_limit(self):
+        ann, values = self.merged_beyond_the_limit()
+        self.request(ann, login=True, add="name")
+        self.assertEqual(self.request(ann), {**values, "name": "x"})
+
     def test_a_login_keeps_what_other_requests_have_changed_meanwhile(self):
         ann = self.visitor(add="name")
         self.request(ann, add="message")

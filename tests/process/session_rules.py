@@ -1,6 +1,8 @@
 """Rules that the session stores of all frameworks must follow. cases_sessions.py combines these tests with the applications of
 session_apps.py."""
 
+import contextlib
+import copy
 import functools
 import os
 import re
@@ -89,6 +91,44 @@ class Framework:
         ann = self.visitor(add="tokens", value=tokens)
         self.assertEqual(self.request(ann, add="cart"), {"tokens": tokens, "cart": "x"})
         self.assertEqual(self.request(ann), {"tokens": tokens, "cart": "x"})
+
+    def merged_beyond_the_limit(self, copies=1):
+        """Returns a visitor and the session that three simultaneous requests have left, each with as many siblings as `copies`."""
+        ann = self.visitor(add="user")
+        before, values, written = self.stored(ann), {"user": "x"}, []
+        for name in "abc":
+            values[name] = secrets.token_urlsafe(6000)
+            self.request(ann, add=name, value=values[name])
+            written.append(self.stored(ann).value)
+            self.table.put(before.key, before.value, ttl=4500)
+        for data in written * copies:
+            entry = copy.copy(before)
+            entry.value = data
+            self.table.save(entry)
+        self.assertEqual(self.request(ann), values)
+        return ann, values
+
+    def test_a_session_that_has_merged_beyond_the_size_limit_accepts_changes_and_both_kinds_of_logout(self):
+        ann, values = self.merged_beyond_the_limit()
+        for value in "0123456789":
+            self.request(ann, add="user", value=value)
+            self.assertEqual(self.request(ann), {**values, "user": value})
+        self.assertLessEqual(len(self.stored(ann).siblings), 5)
+        import ashlar
+        for name in "defghi":  # The last one would take the session beyond 64 KiB.
+            with contextlib.suppress(ashlar.Rejected):  # The frameworks report the failure in different ways.
+                self.request(ann, add=name, value=secrets.token_urlsafe(6000))
+        self.request(ann, remove="user", add="message", value=secrets.token_urlsafe(3000))
+        self.assertEqual(sorted(self.request(ann)), [*"abcdefgh", "message"])
+        other = self.client(ann)
+        self.request(ann, end=True)
+        self.assertEqual(self.request(other), {})
+
+    def test_a_key_can_be_removed_from_an_oversized_session_at_the_limit_of_siblings(self):
+        ann, values = self.merged_beyond_the_limit(copies=34)
+        self.request(ann, remove="user")
+        self.assertEqual(self.request(ann), {name: values[name] for name in "abc"})
+        self.assertLessEqual(len(self.stored(ann).siblings), 5)
 
     def test_an_unreadable_value_is_treated_as_an_empty_session(self):
         ann = self.visitor(add="name")

@@ -100,7 +100,7 @@ function changed(record, written, removed, room = TOMBSTONE_BYTES) {
   // The timestamp must be later than all those in the record, even if other machines' clocks are ahead.
   const stamp = [...before.values()].reduce((last, item) => Math.max(last, item[0] + 1), Math.max(Date.now() * 1000, floor + 1))
   const keys = new Map([...before].filter(([, item]) => item.length > 1 || stamp - item[0] < TOMBSTONE_AGE_US))
-  for (const name of removed) if ((before.get(name)?.length ?? 0) > 1) keys.set(name, [stamp])
+  for (const name of removed) if (before.get(name)?.length !== 1) keys.set(name, [stamp]) // A missing key may be in a part that is on its way.
   for (const [name, value] of written) keys.set(name, [stamp, value])
   for (const [name] of [...keys].filter(([, item]) => item.length === 1).sort(([, a], [, b]) => b[0] - a[0])) {
     room -= name.length + TOMBSTONE_OVERHEAD

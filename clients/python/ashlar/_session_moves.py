@@ -57,7 +57,7 @@ class Request:
         old session had already ended and there is nothing to store."""
         sessions = self.sessions
         old = yield from sessions.read(self.name)
-        record = old.value or {}
+        record, has_siblings = old.value or {}, len(old._versions) > 1
         yield from sessions.mark_missing_as_ended(old)
         if is_session(record):
             inherited = current = values_of(record)
@@ -71,7 +71,7 @@ class Request:
             return None
         entry = yield from sessions.read(name)
         entry.value = {"life": 0, "keys": {key: [INHERITED, value] for key, value in inherited.items()}}
-        yield from sessions.write(entry, own, (), self.lifetime)
+        yield from sessions.write(entry, own, (), self.lifetime, may_divide=has_siblings)
         stored = sessions.found(entry) if entry.exists else None
         if is_session(record):
             records = yield from sessions.mark_ended(old, {"next": [name], "emptied": emptied})

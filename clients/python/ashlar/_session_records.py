@@ -90,11 +90,11 @@ def changed(record: Record, written: Dict[str, Any], removed: Iterable[str], own
     # The timestamp must be later than all those in the record, even if other machines' clocks are ahead.
     stamp = max([int(time.time() * 1e6), floor + 1, *(item[0] + 1 for item in before.values())])
     keys = {name: item for name, item in before.items() if len(item) > 1 or stamp - item[0] < TOMBSTONE_AGE}
-    keys.update({name: [stamp] for name in removed if len(before.get(name, ())) > 1})
+    keys.update({name: [stamp] for name in removed if len(before.get(name, ())) != 1})  # A missing key may be in a part that is on its way.
     keys.update({name: [stamp, value] for name, value in written.items()})
     for name in sorted((name for name, item in keys.items() if len(item) == 1), key=lambda name: -int(keys[name][0])):
         room -= len(str(name)) + TOMBSTONE_OVERHEAD
         if room < 0:
-            floor = max(floor, before[name][0])
+            floor = max(floor, before.get(name, [0])[0])
             del keys[name]
     return record_of(record["life"], keys, floor, owner)

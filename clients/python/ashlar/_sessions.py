@@ -14,6 +14,7 @@ from ._calls import SPARE, Calls, is_write_refused
 from ._entry import Entry
 from ._rules import Steps
 from ._session_owner import Owner, mark_in
+from ._session_parts import grows_too_large, save_in_parts
 from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, values_of
 from .errors import INVALID_REQUEST, NO_SPACE, AshlarError, Rejected
 
@@ -119,9 +120,9 @@ class Sessions:
             return ""
         return max((str(one.get("owner", "")) for one in entry.siblings), default="")
 
-    def write(self, entry: Entry[Record], written: Values, removed: Collection[str], lifetime: Lifetime) -> Steps[None]:
+    def write(self, entry: Entry[Record], written: Values, removed: Collection[str], lifetime: Lifetime, may_divide: bool = False) -> Steps[None]:
         """Stores the changes. If the nodes reject the record as too large, it is tried without the tombstones of removed keys, and then
-        compressed."""
+        compressed. If concurrent writes have made it too large even for that, or if `may_divide` is set, it is stored in parts."""
         there = entry.value or {"life": 0, "keys": {}}
         records = [changed(there, written, removed, self.owner.mark(entry.key), room) for room in (TOMBSTONE_BYTES, 0)]
         life = lifetime(values_of(records[0]))
@@ -136,9 +137,10 @@ class Sessions:
             try:
                 return (yield from self.calls.save(entry, life.ttl, None, None))
             except Rejected as why:
-                if why.code != INVALID_REQUEST or form is forms[-1]:
-                    entry.value = there
+                entry.value = there
+                if why.code != INVALID_REQUEST or form is forms[-1] and not may_divide and (len(entry._versions) < 2 or grows_too_large(there, form)):
                     raise
+        yield from save_in_parts(self.calls, entry, forms[0])
 
     def save(self, name: str, was: Optional[Values], now: Mapping[str, Any], lifetime: Lifetime, new: bool = False,
              entry: Optional[Entry[Record]] = None) -> Steps[Optional[Found]]:
