@@ -19,13 +19,14 @@ import xml.etree.ElementTree as tree
 import shifted_clock
 import spring_build
 from cluster import QUICK, Cluster
-from harness import ASHLAR, PATIENCE_S, Cli, Workspace, clean_environment, wait_until
+from harness import ASHLAR, PATIENCE_S, ROOT, Cli, Workspace, clean_environment, wait_until
 from spring_build import BOOT_3, BOOT_4
 from spring_shop import Shop, Visitor
 
 LOGGED_IN, LOGGED_OUT = (200, "Hello, ann"), (302, "/login")
 EXAMPLE_TABLES = {"sessions": [], "cache": [], "locks": ["--resolver", "serial"]}
 OPTIONAL_JARS = re.compile("shedlock|actuator|health|micrometer-(metrics|core|jakarta)|boot-micrometer|security|jdbc|h2-")
+RELEASE = "9729955f"  # The first released starter, which stores every session as one value.
 MAX_REQUESTS = 2000  # for each thread of a load
 # Each of these properties must show in the Set-Cookie header.
 COOKIE = {"name=SHOP": "SHOP=", "secure=true": "; Secure", "same-site=strict": "; SameSite=Strict", "max-age=1h": "; Max-Age=3600",
@@ -225,8 +226,23 @@ class StarterRules:
     @classmethod
     def start_node_with_shifted_clock(cls):
         node = shifted_clock.daemon(cls.workspace)
+        node.environment["ASHLAR_LIMITS_ENTRY_BYTES"] = "65536"  # LargeSessionTest needs a node with another limit.
         create_tables(node.start(), {"sessions": [], "session-index": [], "cache": []})
         return node
+
+    @classmethod
+    @functools.cache
+    def compile_released_starter(cls):
+        """Returns the directory with the classes of its session repository, or None if this clone lacks the commit."""
+        archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, "clients/java"], capture_output=True, check=False)
+        if archive.returncode:
+            return None
+        subprocess.run(["tar", "-x", "-C", cls.workspace.path], input=archive.stdout, check=True)
+        client, starter = (cls.workspace.file("clients/java/%s/src/main/java" % name) for name in ("client", "spring-boot-starter"))
+        subprocess.run([spring_build.JAVA[0] + "c", *("-J" + flag for flag in spring_build.JVM_FLAGS), "-proc:none", "-d", cls.workspace.file("released"),
+                        "-cp", ":".join(one for one in cls.class_path if "/org/ashlar/" not in one), "-sourcepath", client + ":" + starter,
+                        client + "/org/ashlar/client/Ashlar.java", starter + "/org/ashlar/spring/AshlarSessionRepository.java"], check=True)
+        return cls.workspace.file("released")
 
     @classmethod
     def run_java(cls, class_path, *arguments):
@@ -244,7 +260,7 @@ class StarterRules:
                                   limits__handshake_timeout="1m").start()
         properties = {"node": cls.node.endpoint, "admin": cls.node.admin_endpoint, "cli": ASHLAR, "tls.node": secure.endpoint,
                       "tls.directory": workspace.file("ashlar-keys/client-web"), "shifted.node": cls.start_node_with_shifted_clock().endpoint,
-                      "clock.file": workspace.file("clock")}
+                      "clock.file": workspace.file("clock"), "released": cls.compile_released_starter()}
         try:
             output = cls.run_java(cls.class_path, *("-Dtest.%s=%s" % one for one in properties.items()), "org.junit.platform.console.ConsoleLauncher",
                                   "execute", "--scan-class-path", cls.class_path[0], "--details", "none", "--reports-dir", os.path.dirname(report)).stdout
@@ -254,6 +270,8 @@ class StarterRules:
         return output, {(case.get("classname").rpartition(".")[2], case.get("name").rstrip("()")): case for case in cases}
 
     def check_junit_test(self, name):
+        if name[0].startswith("Released") and not self.compile_released_starter():
+            self.skipTest("this clone has no commit %s: git fetch --unshallow brings it" % RELEASE)
         output, results = self.run_junit()
         self.assertIn(name, list(results), output[-3000:])
         for problem in results[name]:

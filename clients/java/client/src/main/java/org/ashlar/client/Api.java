@@ -60,6 +60,7 @@ final class Api {
     static final int HELLO_RESPONSE_API_VERSION = 2;
     static final int HELLO_RESPONSE_NODE = 5;
     static final int HELLO_RESPONSE_EPOCH = 6;
+    static final int HELLO_RESPONSE_ENTRY_BYTES_MAX = 7;
     static final int HELLO_RESPONSE_BATCH_MAX = 8;
     static final int HELLO_RESPONSE_FRAME_BYTES_MAX = 11;
 

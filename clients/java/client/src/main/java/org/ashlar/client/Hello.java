@@ -3,7 +3,7 @@ package org.ashlar.client;
 import java.net.ProtocolException;
 
 /** A node's response to the handshake that begins each connection. */
-record Hello(String node, long epoch, int apiVersion, int maxBatchItems, int maxFrameBytes) {
+record Hello(String node, long epoch, int apiVersion, int maxEntryBytes, int maxBatchItems, int maxFrameBytes) {
     static void writeRequest(WireWriter out) {
         out.text(Api.HELLO_REQUEST_CLIENT, "ashlar-java " + Ashlar.VERSION);
         out.i32(Api.HELLO_REQUEST_API_VERSION, Api.API_VERSION);
@@ -13,6 +13,7 @@ record Hello(String node, long epoch, int apiVersion, int maxBatchItems, int max
         String node = "";
         long epoch = 0;
         int apiVersion = 0;
+        int maxEntryBytes = 0;
         int maxBatchItems = 0;
         int maxFrameBytes = 1 << 20; // Nodes before 0.4.0 do not report their limit.
         for (int id; (id = in.field()) != 0;) {
@@ -20,11 +21,12 @@ record Hello(String node, long epoch, int apiVersion, int maxBatchItems, int max
                 case Api.HELLO_RESPONSE_NODE -> node = in.text();
                 case Api.HELLO_RESPONSE_EPOCH -> epoch = in.i64();
                 case Api.HELLO_RESPONSE_API_VERSION -> apiVersion = in.i32();
+                case Api.HELLO_RESPONSE_ENTRY_BYTES_MAX -> maxEntryBytes = in.i32();
                 case Api.HELLO_RESPONSE_BATCH_MAX -> maxBatchItems = in.i32();
                 case Api.HELLO_RESPONSE_FRAME_BYTES_MAX -> maxFrameBytes = in.i32();
                 default -> in.skip();
             }
         }
-        return new Hello(node, epoch, apiVersion, maxBatchItems, maxFrameBytes);
+        return new Hello(node, epoch, apiVersion, maxEntryBytes, maxBatchItems, maxFrameBytes);
     }
 }

@@ -31,6 +31,7 @@ final class Node {
     final Health health;
     volatile boolean hasLeft;
     volatile boolean ignoresTouches;
+    volatile int maxEntryBytes; // 0 until the first handshake
     private final Client client;
     private final String certifiedHost;
     private final Slots slots;
@@ -182,6 +183,7 @@ final class Node {
             }
             connection.hello = reply.result();
             ignoresTouches = connection.hello.apiVersion() < Touch.SINCE_API_VERSION;
+            maxEntryBytes = connection.hello.maxEntryBytes();
             health.recordHandshake();
             isReady = true;
             return connection;

@@ -1,7 +1,9 @@
 package org.ashlar.client;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Objects;
+import java.util.OptionalInt;
 
 /**
  * A client for one cluster. It routes each request to a replica of its key, retries when that is safe, and fails over to other nodes
@@ -42,6 +44,28 @@ public final class Store implements AutoCloseable {
         Request request = new Request(Method.HELLO, "", null, Consistency.DEFAULT);
         request.fields = (out, hello) -> Hello.writeRequest(out);
         client.send(new Operation(client, timeout, null).newDeadline(), request);
+    }
+
+    /**
+     * Returns the maximum size of a key and its value together. That is the lowest {@code limits.entry_bytes} of the nodes that the store has
+     * connected to, so this sends a request only if there are none yet.
+     */
+    public int maxEntryBytes() {
+        return reportedEntryLimit().orElseGet(() -> {
+            ping();
+            return reportedEntryLimit().orElseThrow(() -> new UnavailableException(ErrorCode.UNAVAILABLE, "no node has reported its limits", null));
+        });
+    }
+
+    /** Seeds count only until a member has reported its limit. They are rarely contacted afterwards, so theirs may be out of date. */
+    private OptionalInt reportedEntryLimit() {
+        Ring ring = client.router.ring();
+        OptionalInt limit = lowestEntryLimit(ring.members);
+        return limit.isPresent() ? limit : lowestEntryLimit(ring.nodes);
+    }
+
+    private static OptionalInt lowestEntryLimit(Collection<Node> nodes) {
+        return nodes.stream().mapToInt(node -> node.maxEntryBytes).filter(bytes -> bytes > 0).min();
     }
 
     /** Aborts the calls in progress, closes all connections and stops the store's threads. A program can also exit without it. */

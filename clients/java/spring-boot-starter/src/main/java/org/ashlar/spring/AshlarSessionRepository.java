@@ -35,6 +35,9 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
     // Maps each new ID that has not been saved yet to the session's stored ID, so that a logout in the same request ends the stored
     // session. A key is the string that the session holds, so the entry disappears with the session.
     private final Map<String, String> unsavedIds = Collections.synchronizedMap(new WeakHashMap<>());
+    // Has each ID for which no save has begun, and whether it has been deleted. Such an ID needs no end marker, which an anonymous client
+    // could otherwise leave with each request to a page that creates and invalidates a session.
+    private final Map<String, Boolean> unwrittenIds = Collections.synchronizedMap(new WeakHashMap<>());
     private final RepeatedWarning unreadable = new RepeatedWarning("A stored session cannot be read, and counts as missing");
     private final RepeatedWarning notExtended = new RepeatedWarning("The lifetime of a session was not extended, which the next request repeats");
     private final RepeatedWarning noIndex = new RepeatedWarning("Finding the sessions of a user scans the whole table");
@@ -53,7 +56,7 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
         this.serializer = Objects.requireNonNull(serializer, "serializer");
         prefix = KeyNames.prefix("session", namespace);
         index = indexTable == null ? null : new SessionIndex(store.table(indexTable));
-        this.table = new SessionTable(store.table(table, new SessionFormat(unreadable)), prefix, index);
+        this.table = new SessionTable(store.table(table, new SessionFormat(unreadable)), prefix, index, store::maxEntryBytes);
         updates = new SessionUpdates(this.table);
     }
 
@@ -76,6 +79,7 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
     private String newIdFor(String storedId) {
         String id = idGenerator.generate();
         Assert.state(KeyNames.isStorable(id), "the SessionIdGenerator must return valid Unicode text of at most 250 characters");
+        unwrittenIds.put(id, false);
         if (storedId != null) {
             unsavedIds.put(id, storedId);
         }
@@ -86,7 +90,8 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
     public void save(AshlarSession session) {
         Saved saved = session.saved();
         String id = session.getId();
-        if (session.isExpiredOnPurpose()) {
+        unwrittenIds.remove(id, false); // From here on, the ID remains only if it has been deleted.
+        if (unwrittenIds.containsKey(id) || session.isExpiredOnPurpose()) {
             if (saved.id() != null) {
                 updates.end(saved.id());
             }
@@ -157,7 +162,9 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
         if (storedId != null) {
             updates.end(storedId);
         }
-        updates.end(id);
+        if (unwrittenIds.replace(id, true) == null) {
+            updates.end(id);
+        }
     }
 
     @Override

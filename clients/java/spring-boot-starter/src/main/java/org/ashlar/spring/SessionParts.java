@@ -1,53 +1,108 @@
 package org.ashlar.spring;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BinaryOperator;
 import org.ashlar.spring.SessionRecord.Field;
 import org.ashlar.spring.SessionRecord.State;
 
 /**
- * A session that is too large for one value, divided into records that are stored as siblings and merge into the whole.
+ * A session that is divided into records which each fit into one value. They are stored as siblings, and merge into the whole.
  *
- * @param head has the metadata, the tombstones and a placeholder for at least one attribute of each other part, so that a reader notices
- *     if that part is missing
+ * <p>The head is written last, and that write commits the save. A part with changed attributes has a unique label, and counts only if a
+ * head has that label too. Until then the part is pending.
+ *
+ * @param head has the metadata, the tombstones and a placeholder for each other part, so that a reader notices if that part is missing
  * @param rest the parts with the attributes that the head lacks
  */
 record SessionParts(SessionRecord head, List<SessionRecord> rest) {
+    /** The prefix of a label. A label is stored as a tombstone, so that it is no part of the session's values. */
+    static final String LABEL = "#";
+    /** The timestamp of the metadata in a part. It distinguishes a part from a head, and lets the metadata of every head win. */
+    private static final long PART_TIMESTAMP = 2;
+    /** A part that has been pending for this long belongs to a save that has failed. */
+    private static final Duration MAX_PENDING = Duration.ofMinutes(10);
+
+    /** Returns the siblings that make up the session. These are none if there is no head. */
+    static List<SessionRecord> committed(List<SessionRecord> siblings) {
+        List<SessionRecord> heads = siblings.stream().filter(sibling -> !isPart(sibling)).toList();
+        return siblings.stream().filter(sibling -> !isPart(sibling)
+                || heads.stream().anyMatch(head -> head.isLive() && labelOf(sibling).map(head.fields()::containsKey).orElse(true))).toList();
+    }
+
+    /** Returns the parts of saves that may still be in progress. A write that replaces the siblings must store these again. */
+    static List<SessionRecord> pending(List<SessionRecord> siblings) {
+        List<SessionRecord> committed = committed(siblings);
+        long oldest = (System.currentTimeMillis() - MAX_PENDING.toMillis()) * 1000;
+        return siblings.stream().filter(part -> !committed.contains(part))
+                .filter(part -> labelOf(part).filter(label -> part.fields().get(label).timestamp() > oldest).isPresent()).toList();
+    }
+
+    /** Returns a part with only the siblings' tombstones of removed fields, if there are any. Without a head, it is no session. */
+    static Optional<SessionRecord> tombstonesOf(List<SessionRecord> siblings) {
+        Map<String, Field> fields = new TreeMap<>();
+        siblings.forEach(sibling -> sibling.fields().forEach((name, field) -> {
+            if (field.value() == null && !field.equals(SessionRecord.PLACEHOLDER) && !name.startsWith(LABEL)) {
+                fields.merge(name, field, BinaryOperator.maxBy(Comparator.comparingLong(Field::timestamp)));
+            }
+        }));
+        if (fields.isEmpty()) {
+            return Optional.empty();
+        }
+        SessionValues.REQUIRED.forEach(name -> fields.put(name, new Field(PART_TIMESTAMP, SessionValues.encode(0))));
+        return Optional.of(new SessionRecord(State.LIVE, fields, 0, List.of()));
+    }
+
+    static boolean isPart(SessionRecord record) {
+        return record.isLive() && record.fields().get(SessionValues.CREATED).timestamp() == PART_TIMESTAMP;
+    }
+
+    private static Optional<String> labelOf(SessionRecord part) {
+        return part.fields().keySet().stream().filter(name -> name.startsWith(LABEL)).findFirst();
+    }
+
     /**
      * Divides a record into parts of at most {@code maxBytes}, or returns an empty result if that is impossible. If the attributes that
-     * differ from {@code stored} fit into the head, they go there, so that one write makes all of them visible.
+     * differ from {@code stored} fit into the head, they go there, so that no part is ever pending.
      */
     static Optional<SessionParts> of(SessionRecord record, SessionRecord stored, int maxBytes) {
         List<String> attributes = record.values().fields().keySet().stream().filter(name -> name.startsWith(SessionValues.ATTRIBUTE)).sorted().toList();
-        List<String> unchanged = attributes.stream().filter(name -> record.fields().get(name).equals(stored.fields().get(name))).toList();
+        List<String> unchanged = attributes.stream().filter(name -> isUnchanged(record, stored, name)).toList();
         // The floor needs a placeholder for each older attribute. It only guards against a rare race, so it is given up as a last resort.
-        return divide(record, unchanged, record.floor(), maxBytes)
-                .or(() -> divide(record, attributes, record.floor(), maxBytes))
-                .or(() -> divide(record, attributes, 0, maxBytes));
+        return divide(record, stored, unchanged, record.floor(), maxBytes)
+                .or(() -> divide(record, stored, attributes, record.floor(), maxBytes))
+                .or(() -> divide(record, stored, attributes, 0, maxBytes));
     }
 
-    private static Optional<SessionParts> divide(SessionRecord record, List<String> movedOut, long floor, int maxBytes) {
+    private static boolean isUnchanged(SessionRecord record, SessionRecord stored, String name) {
+        return record.fields().get(name).equals(stored.fields().get(name));
+    }
+
+    private static Optional<SessionParts> divide(SessionRecord record, SessionRecord stored, List<String> movedOut, long floor, int maxBytes) {
         Map<String, Field> head = new TreeMap<>(record.fields());
         for (String name : movedOut) {
             head.compute(name, (key, field) -> field.timestamp() <= floor ? SessionRecord.PLACEHOLDER : null);
         }
         List<SessionRecord> rest = new ArrayList<>();
-        List<List<String>> pending = new ArrayList<>(movedOut.isEmpty() ? List.of() : List.of(movedOut));
-        while (!pending.isEmpty()) {
-            List<String> names = pending.remove(pending.size() - 1);
-            SessionRecord part = partWith(record, names);
+        List<List<String>> groups = new ArrayList<>(movedOut.isEmpty() ? List.of() : List.of(movedOut));
+        while (!groups.isEmpty()) {
+            List<String> names = groups.remove(groups.size() - 1);
+            SessionRecord part = partWith(record, stored, names);
             if (SessionFormat.storedBytes(part) <= maxBytes) {
                 rest.add(part);
-                head.put(names.get(0), SessionRecord.PLACEHOLDER);
+                head.put(labelOf(part).orElse(names.get(0)), SessionRecord.PLACEHOLDER);
             } else if (names.size() == 1) {
                 return Optional.empty();
             } else {
                 int middle = middleOf(record, names);
-                pending.addAll(List.of(names.subList(0, middle), names.subList(middle, names.size())));
+                groups.addAll(List.of(names.subList(0, middle), names.subList(middle, names.size())));
             }
         }
         return Optional.of(new SessionParts(new SessionRecord(State.LIVE, head, floor, List.of()), rest))
@@ -55,10 +110,12 @@ record SessionParts(SessionRecord head, List<SessionRecord> rest) {
     }
 
     /** A part has no floor, because that would remove the attributes of the other parts in a merge. */
-    private static SessionRecord partWith(SessionRecord record, List<String> attributes) {
+    private static SessionRecord partWith(SessionRecord record, SessionRecord stored, List<String> attributes) {
         Map<String, Field> fields = new TreeMap<>();
-        SessionValues.REQUIRED.forEach(name -> fields.put(name, record.fields().get(name)));
+        SessionValues.REQUIRED.forEach(name -> fields.put(name, new Field(PART_TIMESTAMP, record.fields().get(name).value())));
         attributes.forEach(name -> fields.put(name, record.fields().get(name)));
+        attributes.stream().filter(name -> !isUnchanged(record, stored, name)).findFirst().ifPresent(changed -> fields.put(
+                LABEL + Long.toHexString(ThreadLocalRandom.current().nextLong()), new Field(fields.get(changed).timestamp(), null)));
         return new SessionRecord(State.LIVE, fields, 0, List.of());
     }
 

@@ -63,7 +63,8 @@ record SessionRecord(State state, Map<String, Field> fields, long floor, List<St
     }
 
     /** Merges siblings. An end marker wins over a live session, and among live sessions the latest change of each field wins. */
-    static SessionRecord merge(List<SessionRecord> siblings) {
+    static SessionRecord merge(List<SessionRecord> all) {
+        List<SessionRecord> siblings = SessionParts.committed(all);
         State state = siblings.stream().map(SessionRecord::state).max(Comparator.naturalOrder()).orElse(State.ABSENT);
         if (state != State.LIVE) {
             // A logout keeps the successors, because the request that logs out may still have to find them.
@@ -87,6 +88,7 @@ record SessionRecord(State state, Map<String, Field> fields, long floor, List<St
         long latest = fields.values().stream().mapToLong(Field::timestamp).reduce(floor, Math::max);
         long now = Math.max(System.currentTimeMillis() * 1000, latest + 1);
         Map<String, Field> changed = new TreeMap<>(fields);
+        changed.keySet().removeIf(name -> name.startsWith(SessionParts.LABEL));
         changed.values().removeIf(field -> field.value() == null && now - field.timestamp() > TOMBSTONE_MICROS);
         changed.replaceAll((name, field) -> field.value() != null && !values.has(name) ? new Field(now, null) : field);
         values.fields().forEach((name, value) -> changed.merge(name, new Field(now, value), (old, fresh) -> value.equals(old.value()) ? old : fresh));

@@ -6,7 +6,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.ashlar.client.AshlarException;
@@ -29,15 +32,18 @@ final class SessionTable {
     /** Beyond this size, two generations of a session's parts would come too close to the nodes' limit for all siblings of a key. */
     private static final int MAX_GROWN_BYTES = 1 << 20;
     private static final long MAX_PAUSE_FOR_PARTS_MILLIS = 512;
+    private static final String REMEDY = ": store less in the session, or raise limits.entry_bytes on the nodes";
 
     private final Table<SessionRecord> table;
     private final String prefix;
     private final SessionIndex index; // null if there is no index table
+    private final IntSupplier entryLimit;
 
-    SessionTable(Table<SessionRecord> table, String prefix, SessionIndex index) {
+    SessionTable(Table<SessionRecord> table, String prefix, SessionIndex index, IntSupplier entryLimit) {
         this.table = table.withMerge(SessionRecord::merge);
         this.prefix = prefix;
         this.index = index;
+        this.entryLimit = entryLimit;
     }
 
     /** Only siblings let an end marker win over a concurrent write, and a serial table rejects touches. */
@@ -48,13 +54,13 @@ final class SessionTable {
         }
     }
 
+    /** A single sibling is not passed to the merge, and may be a part that a failed save has left. */
     static SessionRecord recordOf(Entry<SessionRecord> entry) {
-        return entry.orElse(SessionRecord.ABSENT);
+        return entry.toOptional().filter(record -> !SessionParts.isPart(record)).orElse(SessionRecord.ABSENT);
     }
 
-    /** The head of such a session is incomplete by itself. */
     static boolean isStoredInParts(Entry<SessionRecord> entry) {
-        return entry.siblings().stream().anyMatch(SessionRecord::isIncomplete);
+        return entry.siblings().stream().anyMatch(SessionParts::isPart);
     }
 
     /** Runs a read and a write that depends on it, and repeats both if a burst of concurrent writes has reached the limit of siblings. */
@@ -117,9 +123,10 @@ final class SessionTable {
         }
         try {
             if (entry.value().hasEnded()) {
-                return table.save(entry, entry.value());
+                return replaceWithMarker(entry, entry.value());
             }
-            long timeouts = entry.siblings().stream().filter(SessionRecord::isLive).map(sibling -> sibling.values().timeout()).distinct().count();
+            long timeouts = SessionParts.committed(entry.siblings()).stream().filter(SessionRecord::isLive)
+                    .map(sibling -> sibling.values().timeout()).distinct().count();
             if (timeouts < 2) {
                 return entry;
             }
@@ -131,56 +138,72 @@ final class SessionTable {
         }
     }
 
+    /** Replaces the siblings of a session that has ended. After a move their tombstones stay, because that move may not have seen them yet. */
+    private Entry<SessionRecord> replaceWithMarker(Entry<SessionRecord> read, SessionRecord marker) {
+        Optional<SessionRecord> tombstones = SessionParts.tombstonesOf(read.siblings()).filter(any -> marker.state() == SessionRecord.State.MOVED);
+        if (tombstones.isPresent() && Set.of(marker, tombstones.get()).equals(Set.copyOf(read.siblings()))) {
+            return read;
+        }
+        try {
+            tombstones.ifPresent(part -> table.addSibling(read, part));
+        } catch (RejectedException e) {
+            // The key has no room for them, and the marker matters more.
+        }
+        return table.save(read, marker);
+    }
+
     /**
-     * Replaces the versions that were read. A session that is too large for one value is stored without its tombstones if that is enough,
-     * and otherwise in parts.
+     * Replaces the versions that were read.
      *
      * @param allowedGrowth the bytes by which the session may grow even if it has reached its maximum size
      */
     void write(Entry<SessionRecord> read, SessionValues values, Renewal renewal, long allowedGrowth) {
         SessionRecord stored = completeRecordOf(read);
-        addToIndex(idOf(read), values);
-        SessionRecord record = stored.withValues(values, SessionRecord.TOMBSTONE_BYTES);
-        Duration ttl = ttlFor(read, values, renewal);
-        try {
-            save(read, record, ttl);
-        } catch (RejectedException | OutcomeUnknownException e) {
-            int limit = Rejections.exceededEntryLimit(e);
-            if (limit == 0) {
-                throw e;
-            }
-            int maxBytes = limit - read.key().getBytes(StandardCharsets.UTF_8).length;
-            SessionRecord lean = stored.withValues(values, 0);
-            int leanBytes = SessionFormat.storedBytes(lean);
-            if (leanBytes <= maxBytes) {
-                save(read, lean, ttl);
-                return;
-            }
-            if (values.bytes() - stored.values().bytes() > allowedGrowth) {
-                requireWithinMaximum(leanBytes, limit);
-            }
-            SessionParts parts = SessionParts.of(record, stored, maxBytes).or(() -> SessionParts.of(lean, stored, maxBytes)).orElseThrow(() -> e);
-            saveParts(read, parts, ttl);
+        SessionParts parts = divide(read.key(), stored, values, allowedGrowth);
+        List<SessionRecord> rest = new ArrayList<>(parts.rest());
+        if (stored.isLive()) {
+            rest.addAll(SessionParts.pending(read.siblings()));
         }
+        addToIndex(idOf(read), values);
+        saveParts(read, parts.head(), rest, ttlFor(read, values, renewal));
     }
 
-    /** The node's own rejection names the limit for one value, which is not the one that a session in parts has exceeded. */
+    /** A session that is too large for one value is stored without its tombstones if that is enough, and otherwise in several parts. */
+    private SessionParts divide(String key, SessionRecord stored, SessionValues values, long allowedGrowth) {
+        int limit = entryLimit.getAsInt();
+        int maxBytes = limit - key.getBytes(StandardCharsets.UTF_8).length;
+        SessionRecord record = stored.withValues(values, SessionRecord.TOMBSTONE_BYTES);
+        if (SessionFormat.storedBytes(record) <= maxBytes) {
+            return new SessionParts(record, List.of());
+        }
+        SessionRecord lean = stored.withValues(values, 0);
+        int leanBytes = SessionFormat.storedBytes(lean);
+        if (leanBytes <= maxBytes) {
+            return new SessionParts(lean, List.of());
+        }
+        if (values.bytes() - stored.values().bytes() > allowedGrowth) {
+            requireWithinMaximum(leanBytes, limit);
+        }
+        return SessionParts.of(record, stored, maxBytes).or(() -> SessionParts.of(lean, stored, maxBytes)).orElseThrow(() -> new RejectedException(
+                "the session was not saved, because one of its attributes does not fit into " + limit + " bytes (limits.entry_bytes)" + REMEDY));
+    }
+
     private static void requireWithinMaximum(int sessionBytes, int entryLimit) {
         long grown = GROWTH_FACTOR * (long) entryLimit;
         if (sessionBytes > Math.min(grown, MAX_GROWN_BYTES)) {
             String maximum = grown <= MAX_GROWN_BYTES ? grown + " (" + GROWTH_FACTOR + " times limits.entry_bytes)"
                     : Math.max(entryLimit, MAX_GROWN_BYTES) + " (the larger of 1 MiB and limits.entry_bytes)";
-            throw new RejectedException("the session was not saved, because it would take " + sessionBytes + " bytes, over its maximum of " + maximum
-                    + ": store less in the session, or raise limits.entry_bytes on the nodes");
+            throw new RejectedException("the session was not saved, because it would take " + sessionBytes + " bytes, over its maximum of "
+                    + maximum + REMEDY);
         }
     }
 
-    /** Writes the head last, because only that write replaces the old siblings. A failure before it therefore loses nothing. */
-    private void saveParts(Entry<SessionRecord> read, SessionParts parts, Duration ttl) {
+    /** Writes the head last, because that write commits the parts and replaces the old siblings. A failure before it changes nothing. */
+    private void saveParts(Entry<SessionRecord> read, SessionRecord head, List<SessionRecord> rest, Duration ttl) {
         int added = 0;
         try {
-            for (; added < parts.rest().size(); added++) {
-                addSibling(read, parts.rest().get(added), ttl);
+            for (; added < rest.size(); added++) {
+                addSibling(read, rest.get(added), ttl);
             }
         } catch (RejectedException | OutcomeUnknownException e) {
             if (!Rejections.isCrowded(e)) {
@@ -188,13 +211,13 @@ final class SessionTable {
             }
         }
         // A crowded key accepts only writes with a causal context, so the remaining parts follow the head, and readers wait for them.
-        save(read, parts.head(), ttl);
-        parts.rest().subList(added, parts.rest().size()).forEach(part -> save(read, part, ttl));
+        save(read, head, ttl);
+        rest.subList(added, rest.size()).forEach(part -> save(read, part, ttl));
     }
 
     /** Returns the TTL for a write, or null if the session keeps its expiry. */
     private static Duration ttlFor(Entry<SessionRecord> read, SessionValues values, Renewal renewal) {
-        if (renewal == Renewal.NONE && read.exists()) {
+        if (renewal == Renewal.NONE && recordOf(read).isLive()) {
             return null;
         }
         if (renewal == Renewal.FROM_LAST_ACCESS && !values.ttl().isZero()) {
@@ -253,7 +276,7 @@ final class SessionTable {
                 Duration ttl = record.values().ttl();
                 table.save(entry, marker, ttl.isZero() ? ttl : ttl.plus(MARGIN));
             } else if (record.hasEnded()) {
-                table.save(entry, SessionRecord.merge(List.of(record, marker)));
+                replaceWithMarker(entry, SessionRecord.merge(List.of(record, marker)));
             } else if (!entry.exists()) {
                 markMissingAsEnded(entry, marker);
             }

@@ -4,6 +4,7 @@ import static org.ashlar.spring.SessionTable.completeRecordOf;
 import static org.ashlar.spring.SessionTable.recordOf;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.ashlar.client.AshlarException;
@@ -15,6 +16,10 @@ import org.ashlar.client.Entry;
  * <p>When a session moves to a new ID, as at a login, the old ID gets an end marker that names the new one. Only requests that were
  * already in progress follow the marker, and they never see the new ID or what was stored under it. A client that knows the old ID
  * therefore cannot reach the logged-in session.
+ *
+ * <p>Simultaneous moves give a session several new IDs, and a removal must reach them all. A request that removes a field writes first, and
+ * then looks for further IDs in the marker. A move adds its ID to the marker first, and then drops the fields that the other new IDs lack.
+ * At least one of the two therefore sees the other's write.
  */
 final class SessionUpdates {
     private static final int MAX_FOLLOWED_IDS = 32;
@@ -65,7 +70,7 @@ final class SessionUpdates {
     private void apply(Entry<SessionRecord> entry, SessionChanges changes, Renewal renewal, long allowedGrowth) {
         SessionRecord record = completeRecordOf(entry);
         if (!record.isLive()) {
-            forwardRemovals(record, changes);
+            forwardRemovals(entry, changes);
             return;
         }
         SessionValues values = changes.applyTo(record.values());
@@ -77,21 +82,30 @@ final class SessionUpdates {
             return;
         }
         // This read merges any concurrent write whose TTL differs from the new one, and reveals a move that has missed the removals.
-        SessionRecord current;
+        Entry<SessionRecord> current;
         try {
-            current = recordOf(table.read(table.idOf(entry)));
+            current = table.read(table.idOf(entry));
         } catch (AshlarException e) {
             return; // The write stands, and the next request does the merge.
         }
         forwardRemovals(current, changes);
     }
 
-    private void forwardRemovals(SessionRecord marker, SessionChanges changes) {
-        for (Entry<SessionRecord> successor : liveSuccessors(marker)) {
-            SessionValues current = successor.value().values();
-            SessionValues values = changes.applyRemovalsTo(current);
-            if (!values.equals(current)) {
-                table.write(successor, values, Renewal.NONE, 0);
+    /** Applies the removals to all sessions that an ID has moved to, and follows its marker again until that reveals no further one. */
+    private void forwardRemovals(Entry<SessionRecord> marker, SessionChanges changes) {
+        Set<String> done = new HashSet<>();
+        for (Entry<SessionRecord> latest = marker; changes.hasRemovals() && done.size() < MAX_FOLLOWED_IDS; latest = table.read(table.idOf(marker))) {
+            List<Entry<SessionRecord>> found = successors(recordOf(latest), null);
+            found.removeIf(successor -> !done.add(successor.key()));
+            if (found.isEmpty()) {
+                return;
+            }
+            for (Entry<SessionRecord> successor : found) {
+                SessionValues current = recordOf(successor).values();
+                SessionValues values = changes.applyRemovalsTo(current);
+                if (!values.equals(current)) {
+                    table.write(successor, values, Renewal.NONE, 0);
+                }
             }
         }
     }
@@ -104,20 +118,30 @@ final class SessionUpdates {
         SessionRecord old = completeRecordOf(table.read(oldId));
         // If another request has already moved the session, as when a login is sent twice, this one continues with what it knows.
         SessionValues inherited = old.isLive() ? old.values()
-                : liveSuccessors(old).stream().findFirst().map(entry -> changes.knownPartOf(entry.value().values())).orElse(SessionValues.NONE);
+                : successors(old, null).stream().findFirst().map(entry -> changes.knownPartOf(recordOf(entry).values())).orElse(SessionValues.NONE);
         SessionValues stored = changes.applyTo(inherited);
         create(newId, stored, renewal, inherited.bytes() + LOGIN_BYTES);
 
         List<SessionRecord> seen = new ArrayList<>(table.markEnded(oldId, SessionRecord.movedTo(newId)));
-        if (SessionRecord.merge(seen).state() == SessionRecord.State.LOGGED_OUT) {
+        SessionRecord marker = SessionRecord.merge(seen);
+        if (marker.state() == SessionRecord.State.LOGGED_OUT) {
             inherited = SessionValues.NONE;
         } else if (old.isLive()) {
             seen.add(old);
             inherited = SessionRecord.merge(seen.stream().filter(SessionRecord::isLive).toList()).values();
         }
+        SessionChanges missed = new SessionChanges(stored, changes.applyTo(inherited), Set.of()); // what others did under the old ID
+        for (Entry<SessionRecord> other : successors(marker, newId)) {
+            inherited = inherited.alsoIn(recordOf(other).values());
+        }
         SessionValues corrected = changes.applyTo(inherited); // It differs if another request wrote or logged out during the move.
         if (!corrected.equals(stored)) {
             update(newId, new SessionChanges(stored, corrected, Set.of()), Renewal.FROM_NOW, Long.MAX_VALUE);
+        }
+        for (SessionChanges removals : List.of(changes, missed)) {
+            if (removals.hasRemovals()) {
+                forwardRemovals(table.read(oldId), removals);
+            }
         }
     }
 
@@ -129,15 +153,17 @@ final class SessionUpdates {
         }
     }
 
-    private List<Entry<SessionRecord>> liveSuccessors(SessionRecord marker) {
+    /** Returns the entries at which the moves of a session end, whether or not they are still live. {@code ignoredId} may be null. */
+    private List<Entry<SessionRecord>> successors(SessionRecord marker, String ignoredId) {
         List<Entry<SessionRecord>> found = new ArrayList<>();
         List<String> ids = new ArrayList<>(marker.state() == SessionRecord.State.MOVED ? marker.successors() : List.of());
+        ids.remove(ignoredId);
         for (int i = 0; i < ids.size() && i < MAX_FOLLOWED_IDS; i++) {
             Entry<SessionRecord> entry = table.read(ids.get(i));
-            if (recordOf(entry).isLive()) {
-                found.add(entry);
-            } else if (recordOf(entry).state() == SessionRecord.State.MOVED) {
+            if (recordOf(entry).state() == SessionRecord.State.MOVED) {
                 addSuccessors(entry.value(), ids);
+            } else {
+                found.add(entry);
             }
         }
         return found;

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -64,6 +65,13 @@ record SessionValues(Map<String, ByteBuffer> fields) {
     /** Returns the approximate size before compression. */
     long bytes() {
         return fields.entrySet().stream().mapToLong(field -> field.getKey().length() + field.getValue().capacity()).sum();
+    }
+
+    /** Returns the fields that the other session has too, with whatever value. */
+    SessionValues alsoIn(SessionValues other) {
+        Map<String, ByteBuffer> common = new HashMap<>(fields);
+        common.keySet().retainAll(other.fields.keySet());
+        return new SessionValues(common);
     }
 
     boolean has(String name) {

@@ -20,9 +20,11 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.ashlar.client.Ashlar;
 import org.ashlar.client.Entry;
+import org.ashlar.client.ErrorCode;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Store;
 import org.ashlar.client.Table;
@@ -130,7 +132,7 @@ class LargeSessionTest {
     }
 
     @Test
-    void aSaveSucceedsIfTheRejectionOfTheWholeSessionIsLost() throws IOException {
+    void aSaveSucceedsIfTheResponseToAPartIsLost() throws IOException {
         String id = mergedFrom(3);
         try (Relay relay = new Relay(Fixtures.NODE);
                 Store store = Ashlar.builder().nodes(relay.address()).addresses(Map.of(Fixtures.NODE, relay.address()))
@@ -175,23 +177,76 @@ class LargeSessionTest {
         assertThat(stored(id).siblings()).hasSizeBetween(2, 4);
     }
 
-    @Test
-    void aSaveThatFailsAfterAnyOfItsWritesChangesNothing() {
-        String id = mergedFrom(3);
-        AtomicInteger writesLeft = new AtomicInteger();
+    /** Sets attributes that together need three values. */
+    private static Consumer<Session> largeChange(String prefix) {
+        List<String> values = IntStream.range(0, 3).mapToObj(i -> incompressible(6000)).toList();
+        return session -> IntStream.range(0, values.size()).forEach(i -> session.setAttribute(prefix + i, values.get(i)));
+    }
+
+    /** Runs a save whose thread is interrupted after this many writes. */
+    private void failAfter(int writes, Consumer<Sessions> save) {
+        AtomicInteger writesLeft = new AtomicInteger(writes);
         try (Store store = Ashlar.builder().nodes(Fixtures.NODE).timeout(Duration.ofMinutes(1)).onCall(attempt -> {
             if (attempt.table().equals("sessions") && attempt.call().equals("put") && !attempt.failed() && writesLeft.decrementAndGet() == 0) {
                 Thread.currentThread().interrupt();
             }
         }).connect()) {
-            Sessions failing = open(store, "sessions");
+            assertThatThrownBy(() -> save.accept(open(store, "sessions"))).isInstanceOf(UnavailableException.class);
+            Thread.interrupted();
+        }
+    }
+
+    @Test
+    void aSaveThatFailsAfterAnyOfItsWritesChangesNothing() {
+        String id = mergedFrom(3);
+        Duration timeout = sessions.repository().findById(id).getMaxInactiveInterval();
+        for (Consumer<Session> change : List.of(session -> session.setAttribute("cart", "tea"), largeChange("large"))) {
             for (int writes = 1; writes <= 2; writes++) {
-                writesLeft.set(writes);
-                assertThatThrownBy(() -> failing.request(id, session -> session.setAttribute("cart", "tea"))).isInstanceOf(UnavailableException.class);
-                Thread.interrupted();
+                failAfter(writes, failing -> failing.request(id, change.andThen(session -> session.setMaxInactiveInterval(Duration.ofDays(9)))));
                 assertThat(sessions.attributes(id)).isEqualTo(expected);
+                assertThat(sessions.repository().findById(id).getMaxInactiveInterval()).isEqualTo(timeout);
             }
         }
+        assertThat(sessions.attributes(sessions.request(id, setting("cart", "milk")))).isEqualTo(expected);
+    }
+
+    @Test
+    void aNewSessionWhoseSaveFailsIsMissingAndCanBeSavedAgain() {
+        for (int writes = 1; writes <= 3; writes++) {
+            Session session = sessions.repository().createSession();
+            failAfter(writes, failing -> failing.finish(session, largeChange("large")));
+            assertThat(sessions.attributes(session.getId())).isNull();
+            sessions.repository().save(session);
+            assertThat(sessions.attributes(session.getId())).containsOnlyKeys("large0", "large1", "large2");
+        }
+    }
+
+    @Test
+    void concurrentSavesOfLargeChangesBecomeVisibleAsAWholeAndLoseNothing() {
+        for (int seed = 0; seed < 40; seed++) {
+            String id = sessions.create(Map.of());
+            // Each request has its own repository, because the saves of one repository would take turns.
+            Function<Consumer<Session>, Runnable> request = change -> () -> open(Interleaving.STORE, "sessions").request(id, change);
+            Interleaving.run(seed, request.apply(largeChange("first")), request.apply(largeChange("second")), request.apply(session -> {
+                assertThat(session.getAttributeNames().size()).isIn(0, 3, 6);
+                session.setAttribute("cart", "tea");
+            }));
+            assertThat(sessions.attributes(id).keySet()).as("seed %d", seed).hasSize(7);
+        }
+    }
+
+    @Test
+    void noWriteIsRejectedAndTheLimitIsThatOfTheNodes() {
+        AtomicInteger rejected = new AtomicInteger();
+        for (String node : List.of(Fixtures.NODE, System.getProperty("test.shifted.node"))) {
+            try (Store store = Ashlar.builder().nodes(node).timeout(Duration.ofMinutes(1))
+                    .onCall(attempt -> rejected.addAndGet(attempt.code() == ErrorCode.INVALID_REQUEST ? 1 : 0)).connect()) {
+                Sessions counted = open(store, "sessions");
+                String id = counted.request(counted.create(Map.of()), largeChange("large"));
+                assertThat(store.table("sessions").withLatest().get(stored(id).key()).siblings()).hasSize(node.equals(Fixtures.NODE) ? 4 : 1);
+            }
+        }
+        assertThat(rejected).hasValue(0);
     }
 
     @Test

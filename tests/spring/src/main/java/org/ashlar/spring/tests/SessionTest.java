@@ -122,6 +122,13 @@ class SessionTest {
     }
 
     @Test
+    void aSessionThatWasDeletedBeforeItsFirstSaveIsNotStored() {
+        Session session = sessions.repository().createSession();
+        sessions.repository().deleteById(session.getId());
+        assertThat(stored(sessions.finish(session, one -> one.setAttribute("user", "ann"))).exists()).isFalse();
+    }
+
+    @Test
     void aLoginThatIsSentTwiceSucceedsTwiceAndRevealsNothingNew() {
         String id = sessions.create(Map.of("cart", "tea"));
         Session second = sessions.begin(id);
