@@ -8,6 +8,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import time
 import unittest
 import urllib.parse
 
@@ -16,6 +17,8 @@ from harness import PATIENCE_S, ROOT, wait_until
 RULES = os.path.join(ROOT, "packaging", "monitoring", "ashlar-rules.yaml")
 DASHBOARD = os.path.join(ROOT, "packaging", "monitoring", "ashlar-dashboard.json")
 SAMPLE = re.compile(r'^([a-z_]+)(?:\{(.*)\})? (\S+)$')
+PAGE_CACHE_S = 0.1
+page_cached_until = {}
 
 
 def ask(port, path, method="GET", host="127.0.0.1", tls=None):
@@ -43,7 +46,12 @@ def samples_of(page):
 
 
 def metrics(daemon):
-    return samples_of(ask(daemon.http_port, "/metrics", host=daemon.host)[2])
+    """Returns the node's current metrics, after waiting until the page from the previous call has left the node's cache."""
+    address = daemon.host, daemon.http_port
+    time.sleep(max(page_cached_until.get(address, 0) - time.monotonic(), 0))
+    page = ask(daemon.http_port, "/metrics", host=daemon.host)[2]
+    page_cached_until[address] = time.monotonic() + PAGE_CACHE_S
+    return samples_of(page)
 
 
 def need_prometheus():
