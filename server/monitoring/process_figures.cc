@@ -3,21 +3,13 @@
 #include <dirent.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#include <fstream>
+#include "host/os/resident_memory.h"
 
 namespace ashlar::server {
 namespace {
 
 constexpr const char* descriptor_directory = "/proc/self/fd";
-
-/// Returns the resident set size in pages, which is the second number in /proc/self/statm.
-std::uint64_t resident_pages() {
-    std::uint64_t all = 0, resident = 0;
-    std::ifstream("/proc/self/statm") >> all >> resident;
-    return resident;
-}
 
 std::uint64_t listed_descriptors() {
     DIR* directory = ::opendir(descriptor_directory);
@@ -56,8 +48,8 @@ ProcessFigures process_figures(DescriptorCount& descriptors) {
     const auto time_of = [](const timeval& time) { return seconds(time.tv_sec) + microseconds(time.tv_usec); };
     rlimit limit{};
     (void)::getrlimit(RLIMIT_NOFILE, &limit);
-    return {time_of(used.ru_utime) + time_of(used.ru_stime),
-            resident_pages() * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)), descriptors.now(), limit.rlim_cur};
+    return {time_of(used.ru_utime) + time_of(used.ru_stime), host::resident_memory_bytes(), descriptors.now(),
+            limit.rlim_cur};
 }
 
 }  // namespace ashlar::server

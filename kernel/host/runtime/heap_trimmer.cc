@@ -1,21 +1,15 @@
 #include "host/runtime/heap_trimmer.h"
 
 #include <malloc.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <fstream>
+
+#include "host/os/resident_memory.h"
 
 namespace ashlar::host {
 namespace {
 
 constexpr Duration trim_check_interval = seconds(10);
-
-std::uint64_t resident_memory_bytes() {
-    std::uint64_t mapped_pages = 0, resident_pages = 0;
-    std::ifstream("/proc/self/statm") >> mapped_pages >> resident_pages;
-    return resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-}
 
 /// A trim locks each heap in turn, which can delay the event loop. It therefore runs only after the process has grown
 /// by 3%, and by at least 8 MiB.
