@@ -18,10 +18,16 @@ Error refused_member(const std::string& name) {
 
 }  // namespace
 
+/// The gossip entry alone does not prove this. If a node died before it had gossiped its first epoch, other nodes go on
+/// relaying an entry with epoch 0, and a node that has just restarted takes that entry for a live node.
+bool NamedEdits::was_never_member(const wire::RosterEntry& entry) const {
+    return entry.epoch.value == 0 && !agreed().has_lost(entry.node);
+}
+
 std::vector<const wire::RosterEntry*> NamedEdits::waiting() const {
     std::vector<const wire::RosterEntry*> out;
     for (const member::MemberStatus& seen : members_.standings()) {
-        if (seen.entry->epoch.value != 0 || seen.state == PeerState::down ||
+        if (!was_never_member(*seen.entry) || seen.state == PeerState::down ||
             agreed().member(seen.entry->node) != nullptr)
             continue;
         RingRequest asked;
@@ -41,9 +47,9 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
         if ((entry.name != name && kit::hex16(entry.node.value) != name) || is_member == is_new) continue;
         if (is_new && seen.state == PeerState::down) continue;
         // If a node restarted with an empty disk, gossip lists both its old and its new ID under the same name. Prefer
-        // the entry that has never been in a ring (epoch 0), which is the new one.
-        if (is_new && found != nullptr && (entry.epoch.value == 0) != (found->epoch.value == 0)) {
-            if (entry.epoch.value == 0) found = &entry;
+        // the entry that has never been in a ring, which is the new one.
+        if (is_new && found != nullptr && was_never_member(entry) != was_never_member(*found)) {
+            if (was_never_member(entry)) found = &entry;
             continue;
         }
         if (found != nullptr)
@@ -82,19 +88,24 @@ Result<NodeId> NamedEdits::find_staying(const std::string& name) const {
     return node;
 }
 
+/// Finds a node that may enter the ring, by joining it or by replacing a member.
+Result<const wire::RosterEntry*> NamedEdits::find_newcomer(const std::string& name) const {
+    auto entry = find(name, true);
+    if (!entry || was_never_member(**entry)) return entry;
+    return fail(Code::invalid_request,
+                kit::text(name,
+                          " has been a cluster member before, and its old data could bring back deleted keys. "
+                          "To add it as a new node, stop it, move the contents of its data_directory away, "
+                          "start it, and plan again once `ashlar cluster status` shows that ",
+                          name, " is waiting to join"));
+}
+
 Result<void> NamedEdits::add_newcomers(const RingRequest& asked, balance::RingEdit& edit) const {
     std::set<std::string> taken;
     for (const Member& member : agreed().members()) taken.insert(name_of(member.node));
     for (const std::string& name : asked.join) {
-        auto entry = find(name, true);
+        auto entry = find_newcomer(name);
         if (!entry) return entry.error();
-        if ((*entry)->epoch.value != 0)
-            return fail(Code::invalid_request,
-                        kit::text(name,
-                                  " has been a cluster member before, and its old data could bring back deleted keys. "
-                                  "To add it as a new node, stop it, move the contents of its data_directory away, "
-                                  "start it, and plan again once `ashlar cluster status` shows that ",
-                                  name, " is waiting to join"));
         if (!taken.insert((*entry)->name).second)
             return fail(Code::invalid_request,
                         kit::text("the cluster already has a node named ", (*entry)->name,
@@ -103,7 +114,7 @@ Result<void> NamedEdits::add_newcomers(const RingRequest& asked, balance::RingEd
     }
     for (const auto& [old_name, new_name] : asked.replace) {
         auto old = find_member(old_name);
-        auto entry = find(new_name, true);
+        auto entry = find_newcomer(new_name);
         if (!old) return old.error();
         if (!entry) return entry.error();
         if (members_.refused().contains(*old)) return refused_member(old_name);

@@ -25,6 +25,8 @@ private:
     const ledger::Agreed& agreed() const { return changes_.state().agreed; }
     /// Fails with not_found for an unknown name, with conflict if several nodes have it.
     Result<const wire::RosterEntry*> find(const std::string& name, bool is_new) const;
+    bool was_never_member(const wire::RosterEntry& entry) const;
+    Result<const wire::RosterEntry*> find_newcomer(const std::string& name) const;
     Result<NodeId> find_member(const std::string& name) const;
     Result<NodeId> find_staying(const std::string& name) const;
     Result<void> add_newcomers(const RingRequest& asked, balance::RingEdit& edit) const;

@@ -55,7 +55,10 @@ class Recovering:
         """Commits a plan, waits for the rebalancing, and returns the plan's text."""
         plan = self.ok(cluster, *words)
         self.ok(cluster, "cluster", "commit", re.search(r"cluster commit (\w+)", plan).group(1))
-        wait_until("the end of rebalancing", lambda: not json.loads(self.ok(cluster, "cluster", "status", "--json"))["plan"])
+        try:
+            wait_until("the end of rebalancing", lambda: not json.loads(self.ok(cluster, "cluster", "status", "--json"))["plan"])
+        except AssertionError as timeout:
+            self.fail("\n".join([str(timeout), self.ok(cluster, "cluster", "status"), cluster.describe()]))
         return plan
 
     def nothing_lost(self, cluster, keys, table="default", node=0):

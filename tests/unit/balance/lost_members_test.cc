@@ -166,6 +166,31 @@ TEST_F(LostMembers, ForceRemovingOneOfTwoNodesRequiresAllowNoMajority) {
     EXPECT_TRUE(cluster_->put(1, "key", "another").ok()) << "it is a majority of itself";
 }
 
+TEST_F(LostMembers, AStaleGossipEntryDoesNotLetAForceRemovedNodeJoinOrReplaceAMember) {
+    build(2);
+    // The last entry of node 2 looks as if the node had died just after the cluster formed.
+    cluster_->change([](std::uint32_t from, wire::Message& message) {
+        auto* delta = std::get_if<wire::GossipDelta>(&message);
+        if (from != 2 || delta == nullptr) return;
+        for (wire::RosterEntry& entry : delta->entries) entry.epoch = {};
+    });
+    cluster_->run(seconds(3));
+    cluster_->lose({2});
+    server::RingRequest recovery = give_up("node 2");
+    recovery.allow = {"few-nodes", "no-majority"};
+    begin(recovery);
+    finish_rebalancing();
+
+    cluster_->tell(2, PeerState::alive);
+    cluster_->run(seconds(1));
+    EXPECT_EQ(ask({}).ring->waiting, std::vector<std::string>{});
+    server::RingRequest join = plan(), replace = plan();
+    join.join = {"node 2"};
+    replace.replace = {{"node 1", "node 2"}};
+    for (const server::RingRequest& request : {join, replace})
+        EXPECT_NE(refusal(request).find("has been a cluster member before"), std::string::npos) << refusal(request);
+}
+
 TEST_F(LostMembers, AddingASecondNodeWarnsThatBothMustBeUp) {
     build(1);
     cluster_->add(wire::JoinMode::manual);
