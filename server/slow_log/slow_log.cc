@@ -14,11 +14,6 @@ constexpr std::size_t slow_questions_max = 16;
 /// wait for it.
 constexpr Duration members_patience = seconds(2);
 
-bool is_writing_call(port::Call call) {
-    using enum port::Call;
-    return call == put || call == remove || call == multi_put || call == put_if || call == settle || call == increment;
-}
-
 }  // namespace
 
 SlowLog::SlowLog(const node::Environment& environment, const node::Metadata& metadata, const node::Peers& peers,
@@ -37,27 +32,13 @@ SlowLog::SlowLog(const node::Environment& environment, const node::Metadata& met
             kit::text("slow_requests_", name));
     }
     source_.observe([this](Instant now, const wire::SlowEntry& entry) {
-        const std::optional<wire::Wait> wait = explain_by_alarms(entry);
-        if (!wait) return record(now, entry);
+        // A replica whose disk hangs never responds, and so cannot report the cause itself.
+        if (entry.wait.cause != wire::WaitCause::silent || !peers_.members.disk_hangs(entry.wait.node))
+            return record(now, entry);
         wire::SlowEntry explained = entry;
-        explained.wait = *wait;
+        explained.wait.cause = wire::WaitCause::disk;
         record(now, explained);
     });
-}
-
-/// Returns a more exact cause for the request's wait if the node that it waited for has raised an alarm.
-std::optional<wire::Wait> SlowLog::explain_by_alarms(const wire::SlowEntry& entry) const {
-    wire::Wait wait = entry.wait;
-    // A replica whose disk hangs never responds, and so cannot report the cause itself.
-    if (wait.cause == wire::WaitCause::silent && peers_.members.disk_hangs(wait.node)) {
-        wait.cause = wire::WaitCause::disk;
-        return wait;
-    }
-    // A node delays writes by spacing out its syncs, so it reports the delay as a wait for the disk.
-    if (wait.cause != wire::WaitCause::disk || !is_writing_call(static_cast<port::Call>(entry.call))) return {};
-    const wire::RosterEntry* node = peers_.members.entry(wait.node);
-    if (node == nullptr || !node->has(wire::Alarm::delays_writes) || node->has(wire::Alarm::disk_hangs)) return {};
-    return as_write_slowdown(wait);
 }
 
 void SlowLog::record(Instant now, const wire::SlowEntry& entry) {

@@ -45,7 +45,6 @@ private:
         ReportBuilder report;
     };
 
-    std::optional<wire::Wait> explain_by_alarms(const wire::SlowEntry& entry) const;
     void record(Instant now, const wire::SlowEntry& entry);
     std::set<NodeId> coordinators() const;
     void ask_members(const port::Turn& turn, const SlowLogRequest& request, Question& question);

@@ -19,15 +19,11 @@ std::string with_commas(std::uint64_t number) {
     return out;
 }
 
-bool is_write_slowdown(const wire::Wait& wait) {
-    return wait.cause == Cause::queue && wait.from.value != 0 && wait.from == wait.node;
-}
-
 std::string wait_words(const wire::Wait& wait, const std::function<std::string(NodeId)>& name_of) {
     const std::string node = name_of(wait.node);
     switch (wait.cause) {
         case Cause::queue:
-            return (is_write_slowdown(wait) ? "write slowdown on " : "queue on ") + node;
+            return (wait.is_write_slowdown() ? "write slowdown on " : "queue on ") + node;
         case Cause::disk:
             return "disk of " + node;
         case Cause::stall:
@@ -57,7 +53,7 @@ public:
         row.many_clients = entry.many_clients;
         row.cause = entry.wait.cause;
         row.node = naming_.node(entry.wait.node);
-        if (entry.wait.from.value != 0 && !is_write_slowdown(entry.wait)) row.from = naming_.node(entry.wait.from);
+        if (entry.wait.from.value != 0 && !entry.wait.is_write_slowdown()) row.from = naming_.node(entry.wait.from);
         row.waited_for = wait_words(entry.wait, naming_.node);
         row.count = entry.count;
         row.failed = entry.failed;
@@ -104,16 +100,10 @@ void add_note(std::vector<std::string>& notes, std::vector<std::string> names, V
 
 }  // namespace
 
-wire::Wait as_write_slowdown(wire::Wait wait) {
-    wait.cause = Cause::queue;
-    wait.from = wait.node;
-    return wait;
-}
-
 std::optional<MainCause> main_cause(const std::vector<wire::SlowEntry>& groups) {
     std::map<std::tuple<Cause, NodeId, bool>, MainCause> causes;
     for (const wire::SlowEntry& group : groups) {
-        const std::tuple cause{group.wait.cause, group.wait.node, is_write_slowdown(group.wait)};
+        const std::tuple cause{group.wait.cause, group.wait.node, group.wait.is_write_slowdown()};
         MainCause& sum = causes.try_emplace(cause, MainCause{group.wait}).first->second;
         if (sum.wait.from != group.wait.from) sum.wait.from = {};
         sum.count += group.count;

@@ -18,10 +18,6 @@ struct Naming {
     std::function<bool(const port::Table&)> shows_keys;
 };
 
-/// A write slowdown is recorded as a wait in a queue whose `from` is the node itself. Releases that do not know this
-/// convention show it as an ordinary queue on that node.
-wire::Wait as_write_slowdown(wire::Wait wait);
-
 /// The cause that delayed the most requests, whatever their table, call and client.
 struct MainCause {
     wire::Wait wait;  ///< `wait.from` is set only if it is the same for all these requests.

@@ -2,6 +2,7 @@
 finishes or reports what it waits for."""
 
 import contextlib
+import itertools
 import json
 import os
 import shutil
@@ -9,6 +10,7 @@ import socket
 import subprocess
 import unittest
 
+import seats
 from cases_lost_majority import KEYS, SETTINGS, Recovering
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
@@ -98,24 +100,36 @@ class WriteSlowdown(WithWorkspace):
         first, _, behind = cluster.daemons
         behind.environment.update(hanging_disk(self.workspace, HUNG_FLUSHES))
         cluster.start()
+        single = seats.create(cluster, "single", "--replicas", "1")
         self.workspace.file("hang", "")
-        with Store(first.client_port) as store:
-            def put(key, value):
-                options = RequestOptions(consistency=Consistency(level=constants.LEVEL_ALL))
-                store.put(PutRequest(table="default", key=key, value=value, overwrite=True, options=options))
+        options = RequestOptions(consistency=Consistency(level=constants.LEVEL_ALL), traceparent="00-%s-%s-01" % ("a" * 32, "b" * 16))
+        numbers = itertools.count(1)
+        with cluster.store(0) as store, cluster.store(2) as local:
+            def put(through, key, value=b"v"):
+                return through.put(PutRequest(table="default", key=key, value=value, overwrite=True, ttl_s=60, options=options))
+
+            def touch():
+                put(store, b"session")
+                return store.get(GetRequest(table="default", key=b"session", touch_s=3600, options=options))
 
             for number in range(1000):
-                put(b"key %d" % number, os.urandom(4000))
-                if number % 10 == 0 and metrics(behind)["ashlar_lsm_write_slowdown_percent", ""] >= 70:
+                put(store, b"key %d" % number, os.urandom(4000))
+                if number % 10 == 0 and metrics(behind)["ashlar_lsm_write_slowdown_percent", ""] >= 85:
                     break
             self.wait_warning(first, "n3 is delaying writes until its flushes and compactions catch up")
 
-            def names_the_slowdown():
-                for _ in range(3):
-                    put(b"small", b"v")
-                return [row for row in Cli(first).json("slow")[1]["groups"] if row["waited_for"] == "write slowdown on n3"]
-            row = wait_until("the cause in the report", names_the_slowdown)[0]
-        self.assertEqual((row["cause"], row["node"], row["from_node"]), ("queue", "n3", ""))
+            for call, node, table, send in (
+                    ("put", 0, "default", lambda: put(store, b"small")), ("put", 2, "default", lambda: put(local, b"small")),
+                    ("get", 0, "default", touch),
+                    ("put", 0, "single", lambda: single.put(b"%d" % next(numbers), b"v", overwrite=True,
+                                                            options=RequestOptions(traceparent=options.traceparent)))):
+                def reported_rows():
+                    # A write that finds no pause in progress starts one, which the next write has to wait for.
+                    traced = [(one.wait_cause, one.wait_node) for one in (send().achieved for _ in range(3))]
+                    return ("queue", "n3") in traced and [row for row in Cli(first).json("slow", "-t", table)[1]["groups"]
+                                                          if (row["call"], row["waited_for"]) == (call, "write slowdown on n3")]
+                row = wait_until("the cause of a %s through n%d to table %s" % (call, node + 1, table), reported_rows)[0]
+                self.assertEqual((row["cause"], row["node"], row["from_node"]), ("queue", "n3", ""))
         os.remove(self.workspace.file("hang"))
         self.wait_healthy(first)
 

@@ -123,6 +123,7 @@ void GroupCommit::finished(const port::Turn& turn, SyncDepth depth, const Result
     group_ = delays_writes() ? SIZE_MAX : waiting_.size();
     gathers_until_ = turn.now.steady + (delays_writes() ? write_delay_ : gather_time(turn.now.steady - began_));
     release(turn, synced_, outcome);
+    pause_ = {turn.now.steady, turn.now.steady + write_delay_};
     std::vector<After> due = std::move(covered_);
     covered_.clear();
     for (After& after : due) after(turn);

@@ -24,6 +24,11 @@
 
 namespace ashlar::tables {
 
+/// The period between two syncs for which a write slowdown holds back the second one.
+struct WritePause {
+    Instant began{0}, ended{0};
+};
+
 class GroupCommit {
 public:
     /// Called once for each waiter: durable, or why not.
@@ -47,6 +52,8 @@ public:
     void wait(Listener& whom, base::SlotId name, Sequence until);
     /// Whether a write has to wait() even if its sync mode does not ask for that.
     bool delays_writes() const { return write_delay_.us != 0; }
+    /// The latest pause. While waiters are being called, it is the one that preceded their sync.
+    const WritePause& pause() const { return pause_; }
     Sequence synced() const { return synced_; }
     /// Calls back once all that was applied or retired before this call is durable. Never after a failure.
     void after_all(After after);
@@ -93,6 +100,7 @@ private:
     bool gathers_ = false;
     Duration write_delay_{0};  ///< The pause between syncs that slows writes down.
     Instant delay_update_at_{0};
+    WritePause pause_;
 };
 
 }  // namespace ashlar::tables

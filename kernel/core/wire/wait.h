@@ -36,6 +36,9 @@ struct Wait {
     NodeId from = {};  ///< For WaitCause::network, the other end of the link.
     Duration time{0};
 
+    /// A write slowdown is a queue whose `from` is the node itself. Older releases show it as an ordinary queue.
+    static Wait write_slowdown(NodeId node, Duration time) { return {WaitCause::queue, node, node, time}; }
+    bool is_write_slowdown() const { return cause == WaitCause::queue && from.value != 0 && from == node; }
     /// Returns a copy in which the node IDs that are 0 are replaced by `holder`.
     Wait seen_at(NodeId holder) const {
         const bool lacks_from = cause == WaitCause::network && from.value == 0;

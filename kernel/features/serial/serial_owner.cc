@@ -95,7 +95,7 @@ void SerialOwner::write_done(const port::Turn& turn, base::SlotId name, const re
     Asked& asked = asked_.at(name);
     asked.vote.entry = asked.entry;
     asked.vote.synced = answer.synced;
-    asked.waits.note_since_last(turn, wire::WaitCause::disk);
+    asked.waits.note_sync(turn, asked.waits.idle_since(), answer.pause, parts_.catalogue.self());
     asked.vote.waited = asked.waits.account(turn);
     if (answer.ok)
         (void)parts_.send(turn, asked.from, asked.vote);

@@ -176,7 +176,7 @@ void SerialLeader::record_read_vote(Round& round, Voter& voter, const SerialVote
 void SerialLeader::write_done(const port::Turn& turn, base::SlotId name, const request::LocalWriteResult& answer) {
     Round* round = find(name);
     if (round == nullptr) return;
-    round->waits.note(turn, round->step_began, wire::WaitCause::disk);
+    round->waits.note_sync(turn, round->step_began, answer.pause, parts_.catalogue.self());
     Voter& own = own_vote(*round);
     own.state = Voter::State::yes;
     own.synced = answer.synced;

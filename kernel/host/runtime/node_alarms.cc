@@ -1,5 +1,6 @@
 #include "host/runtime/node_alarms.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "host/net/port_counters.h"
@@ -12,13 +13,19 @@ namespace {
 /// Checks run once a second. A probe starts every 2 checks and counts as hung after 5, so detection takes up to 7 s.
 constexpr int checks_between_probes = 2, checks_until_hung = 5;
 constexpr int checks_after_refusal = 10;
-/// The delay at this slowdown is only 0.2 ms, which gives gossip time to spread the alarm before requests become slow.
+/// The delay at this slowdown is only 0.2 ms, so the status warns before requests become slow.
 constexpr std::uint32_t alarming_slowdown_percent = 10;
 /// The alarm outlasts a short recovery, so that it does not flap.
 constexpr int checks_after_slowdown = 5;
 
 constexpr std::uint32_t alarm_bit(wire::Alarm alarm, bool is_raised) {
     return is_raised ? static_cast<std::uint32_t>(alarm) : 0;
+}
+
+/// Restarts an alarm's countdown if its problem is present, and otherwise lowers it. Returns whether it still runs.
+bool update_countdown(int& checks_left, bool is_present, int checks) {
+    checks_left = is_present ? checks : std::max(checks_left - 1, 0);
+    return checks_left > 0;
 }
 
 }  // namespace
@@ -64,21 +71,15 @@ bool NodeAlarms::disk_hangs() {
 bool NodeAlarms::refuses_clients() {
     std::int64_t refusals = 0;
     for (const Meter::Counter* counter : refusals_) refusals += counter->value.load(std::memory_order_relaxed);
-    if (std::exchange(refusals_seen_, refusals) != refusals)
-        checks_until_refusal_expires_ = checks_after_refusal;
-    else if (checks_until_refusal_expires_ > 0)
-        --checks_until_refusal_expires_;
-    return checks_until_refusal_expires_ > 0;
+    const bool has_refused = std::exchange(refusals_seen_, refusals) != refusals;
+    return update_countdown(checks_until_refusal_expires_, has_refused, checks_after_refusal);
 }
 
 bool NodeAlarms::delays_writes() {
     EngineHealth health;
     engine_.health(health);
-    if (health.write_slowdown_percent >= alarming_slowdown_percent)
-        checks_until_slowdown_expires_ = checks_after_slowdown;
-    else if (checks_until_slowdown_expires_ > 0)
-        --checks_until_slowdown_expires_;
-    return checks_until_slowdown_expires_ > 0;
+    const bool is_slowed = health.write_slowdown_percent >= alarming_slowdown_percent;
+    return update_countdown(checks_until_slowdown_expires_, is_slowed, checks_after_slowdown);
 }
 
 }  // namespace ashlar::host

@@ -6,6 +6,7 @@
 #include "kit/entry.h"
 #include "port/turn.h"
 #include "request/replica/local_replica.h"
+#include "request/replica/waits.h"
 #include "test_node.h"
 
 namespace ashlar::test {
@@ -33,6 +34,7 @@ protected:
     void write_done(const port::Turn&, base::SlotId name, const request::LocalWriteResult& answer) override {
         done.push_back(name.index);
         synced_all = synced_all && answer.ok && answer.synced;
+        pause = answer.pause;
     }
     port::Turn turn() { return port::Turn{stage.now, stage}; }
     EntryKey key(View name) { return EntryKey{stage.partitioner.token(name), TableId{1}, name}; }
@@ -44,6 +46,7 @@ protected:
         while (!stage.works.empty()) works.done(turn(), stage.run_oldest());
     }
 
+    tables::WritePause pause;  ///< The pause that the latest finished write reported.
     TestNode stage;  // its node has written an entry; afterwards only the replica uses its engine
     Bytes entry = [this] {
         EXPECT_TRUE(stage.put("key", "value").ok());
@@ -146,12 +149,41 @@ TEST_F(ReplicaRoom, APauseDuringASyncDoesNotHoldBackTheNextForLong) {
     EXPECT_EQ(syncs.due(), stage.now.steady + milliseconds(500));
 }
 
+struct BehindEngine final : base::ForwardingEngine {
+    using ForwardingEngine::ForwardingEngine;
+    void health(EngineHealth& out) const noexcept override { out.write_slowdown_percent = percent; }
+    std::uint32_t percent = 0;
+};
+
+TEST_F(ReplicaRoom, AWriteBlamesTheSlowdownOnlyIfThePauseWasLongerThanItsSync) {
+    BehindEngine engine{*stage.engine};
+    engine.percent = 50;
+    tables::GroupCommit slowed{engine, works, limits};
+    LocalReplica writer{engine, works, slowed, keeper, *this};
+    // Returns the longest wait of a write that arrives `after` the previous sync, and whose own sync takes `sync`.
+    const auto longest_wait = [&](Duration after, Duration sync) {
+        stage.pass(after);
+        const Instant arrived = stage.now.steady;
+        EXPECT_FALSE(writer.write(turn(), write_ask(1, Sync::always)));
+        slowed.pump(turn());
+        if (stage.works.empty()) {
+            stage.pass(slowed.due() - stage.now.steady);
+            slowed.pump(turn());
+        }
+        stage.pass(sync);
+        run_lanes();
+        request::Waits waits;
+        waits.note_sync(turn(), arrived, pause, NodeId{7});
+        return std::pair(waits.longest().is_write_slowdown(), waits.longest().time);
+    };
+    EXPECT_EQ(longest_wait(seconds(10), milliseconds(2)), std::pair(false, milliseconds(2)));
+    EXPECT_EQ(longest_wait(milliseconds(5), milliseconds(2)), std::pair(true, milliseconds(20)));
+    EXPECT_EQ(longest_wait(milliseconds(5), milliseconds(90)), std::pair(false, milliseconds(90)));
+    EXPECT_EQ(longest_wait(milliseconds(30), milliseconds(2)), std::pair(false, milliseconds(2)));
+}
+
 TEST_F(ReplicaRoom, WritesWaitLongerAsTheEngineAsksForMoreSlowdown) {
-    struct BehindEngine final : base::ForwardingEngine {
-        using ForwardingEngine::ForwardingEngine;
-        void health(EngineHealth& out) const noexcept override { out.write_slowdown_percent = percent; }
-        std::uint32_t percent = 0;
-    } engine{*stage.engine};
+    BehindEngine engine{*stage.engine};
     tables::GroupCommit slowed{engine, works, limits};
     LocalReplica writer{engine, works, slowed, keeper, *this};
     // Returns how long a write without a sync takes, directly after a sync at this slowdown.

@@ -227,7 +227,7 @@ void Coordinator::write_done(const port::Turn& turn, base::SlotId id, const Loca
     Operation* op = ops_.find(id);
     if (op == nullptr) return;
     const NodeId self = context_.catalogue.self();
-    if (const ReplicaRequest* own = op->awaited(self)) op->waits.note(turn, own->sent, wire::WaitCause::disk);
+    if (const ReplicaRequest* own = op->awaited(self)) op->waits.note_sync(turn, own->sent, answer.pause, self);
     writes_.count_response(turn, *op, self, answer);
 }
 

@@ -9,13 +9,14 @@ void LateResponses::expect(Instant now, NodeId replica, wire::Ref ref, Instant s
     known.sent = sent;
 }
 
-wire::WaitCause LateResponses::cause_of(Instant now, NodeId replica, Duration waited) const {
+wire::Wait LateResponses::explain(Instant now, NodeId replica, Duration waited) const {
+    const wire::Wait silent{wire::WaitCause::silent, replica, {}, waited};
     const auto found = replicas_.find(replica);
-    if (found == replicas_.end()) return wire::WaitCause::silent;
+    if (found == replicas_.end()) return silent;
     const Replica& known = found->second;
     const bool fits = known.explained.node == replica && now - known.explained_at < valid_for &&
                       known.explained.time.us * 2 >= waited.us;
-    return fits ? known.explained.cause : wire::WaitCause::silent;
+    return fits ? wire::Wait{known.explained.cause, replica, known.explained.from, waited} : silent;
 }
 
 bool LateResponses::hear(const port::Turn& turn, NodeId from, wire::Ref ref, const wire::Waited& theirs,

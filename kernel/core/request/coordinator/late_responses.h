@@ -20,8 +20,8 @@ public:
     bool empty() const { return replicas_.empty(); }
     /// Remembers an abandoned request, unless an earlier one to this replica is still awaited.
     void expect(Instant now, NodeId replica, wire::Ref ref, Instant sent);
-    /// Returns the cause that a recent late response gave for a wait of about this length, or WaitCause::silent.
-    wire::WaitCause cause_of(Instant now, NodeId replica, Duration waited) const;
+    /// Explains a wait for a replica by a recent late response that reported a similar one, or else as silence.
+    wire::Wait explain(Instant now, NodeId replica, Duration waited) const;
     /// Returns true if this response was expected.
     bool hear(const port::Turn& turn, NodeId from, wire::Ref ref, const wire::Waited& theirs,
               const member::Members& members);

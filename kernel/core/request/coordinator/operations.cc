@@ -246,7 +246,8 @@ void Operations::note_unanswered(const port::Turn& turn, Operation& op, const Re
     // waiting for other nodes themselves.
     if (op.stage() != Stage::with_leader && op.stage() != Stage::forwarded)
         slow_.late().expect(now, node, ref_of(op.id), ask.sent);
-    op.waits.note(turn, ask.sent, slow_.late().cause_of(now, node, now - ask.sent), node);
+    const wire::Wait wait = slow_.late().explain(now, node, now - ask.sent);
+    op.waits.note(turn, ask.sent, wait.cause, node, wait.from);
 }
 
 void Operations::note_pending(const port::Turn& turn, Operation& op) {

@@ -57,7 +57,7 @@ void SlowRequests::release(Instant now, bool all) {
     std::vector<Held> waiting;
     for (Held& held : held_) {
         wire::Wait& wait = held.entry.wait;
-        wait.cause = late_.cause_of(now, wait.node, wait.time);
+        wait = late_.explain(now, wait.node, wait.time);
         if (wait.cause == wire::WaitCause::silent && !all && now - held.at < LateResponses::valid_for) {
             waiting.push_back(std::move(held));
             continue;

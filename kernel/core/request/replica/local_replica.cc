@@ -53,6 +53,7 @@ private:
 void LocalReplica::durable(const port::Turn& turn, base::SlotId name, const Result<void>& outcome) {
     LocalWriteResult answer;
     answer.ok = answer.synced = outcome.has_value();
+    answer.pause = syncs_.pause();
     if (!outcome) answer.error = outcome.error();
     listener_.write_done(turn, name, answer);
 }

@@ -51,6 +51,7 @@ struct LocalWriteResult {
     bool ok = true;
     Error error;
     bool synced = false;
+    tables::WritePause pause = {};  ///< The pause before the sync that the write waited for.
 };
 
 class LocalReplica final : private tables::GroupCommit::Listener {

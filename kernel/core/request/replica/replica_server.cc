@@ -279,7 +279,7 @@ void ReplicaServer::write_done(const port::Turn& turn, base::SlotId name, const 
     wire::Ref ref = asked->ref;
     bool hint = asked->kind == Kind::hint;
     shares_.remove(asked->table);
-    asked->waits.note_since_last(turn, wire::WaitCause::disk);
+    asked->waits.note_sync(turn, asked->waits.idle_since(), write.pause, catalogue_.self());
     const wire::Waited waited = asked->waits.account(turn);
     asked_.give_back(name);
     (write.ok ? served_ : refused_).add();

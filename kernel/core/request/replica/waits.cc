@@ -44,6 +44,12 @@ void Waits::note_long_response(const port::Turn& turn, Instant sent, NodeId from
               {theirs.longest.seen_at(from), theirs.total});
 }
 
+void Waits::note_long_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self) {
+    const Duration paused = std::min(pause.ended, turn.now.steady) - std::max(pause.began, since);
+    note_long(turn, since, {wire::WaitCause::disk},
+              paused.us > 0 ? wire::Waited{wire::Wait::write_slowdown(self, paused), paused} : wire::Waited{});
+}
+
 void Waits::include(const port::Turn& turn, const Waits& part) {
     if (part.longest_.cause == wire::WaitCause::none) return;
     add(part.arrived_, part.longest_);

@@ -7,6 +7,7 @@
 
 #include "member/members.h"
 #include "port/turn.h"
+#include "tables/group_commit.h"
 #include "wire/wait.h"
 
 namespace ashlar::request {
@@ -28,8 +29,12 @@ public:
     }
 
     /// Records a wait that began at `since` and ends now.
-    void note(const port::Turn& turn, Instant since, wire::WaitCause cause, NodeId node = {}) {
-        if (turn.now.steady.us - since.us > ignored.us) note_long(turn, since, {cause, node}, {});
+    void note(const port::Turn& turn, Instant since, wire::WaitCause cause, NodeId node = {}, NodeId from = {}) {
+        if (turn.now.steady.us - since.us > ignored.us) note_long(turn, since, {cause, node, from}, {});
+    }
+    /// Records a wait for a sync on this node, `self`. The part that fell into `pause` counts as a write slowdown.
+    void note_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self) {
+        if (turn.now.steady.us - since.us > ignored.us) note_long_sync(turn, since, pause, self);
     }
     /// Notes a wait that began when the previous one ended.
     void note_since_last(const port::Turn& turn, wire::WaitCause cause) { note(turn, idle_since_, cause); }
@@ -42,6 +47,7 @@ public:
     void include(const port::Turn& turn, const Waits& part);
 
     Instant arrived() const { return arrived_; }
+    Instant idle_since() const { return idle_since_; }
     const wire::Wait& longest() const { return longest_; }
     /// Returns the waits to report in a response that is sent now.
     wire::Waited account(const port::Turn& turn) const {
@@ -55,6 +61,7 @@ private:
     void note_long(const port::Turn& turn, Instant since, wire::Wait rest, const wire::Waited& theirs);
     void note_long_response(const port::Turn& turn, Instant sent, NodeId from, const wire::Waited& theirs,
                             const member::Members& members);
+    void note_long_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self);
     void add(Instant since, const wire::Wait& wait);
 
     Instant arrived_{0};
