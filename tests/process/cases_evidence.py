@@ -2,6 +2,7 @@
 finishes or reports what it waits for."""
 
 import contextlib
+import copy
 import itertools
 import json
 import os
@@ -100,9 +101,10 @@ class WriteSlowdown(WithWorkspace):
         first, _, behind = cluster.daemons
         behind.environment.update(hanging_disk(self.workspace, HUNG_FLUSHES))
         cluster.start()
-        single = seats.create(cluster, "single", "--replicas", "1")
+        self.assertEqual(Cli(first)("table", "alter", "default", "--write", "all", "--slow-ms", "20").returncode, 0)
+        single = seats.create(cluster, "single", "--replicas", "1", "--slow-ms", "20")
         self.workspace.file("hang", "")
-        options = RequestOptions(consistency=Consistency(level=constants.LEVEL_ALL), traceparent="00-%s-%s-01" % ("a" * 32, "b" * 16))
+        options = RequestOptions(traceparent="00-%s-%s-01" % ("a" * 32, "b" * 16))
         numbers = itertools.count(1)
         with cluster.store(0) as store, cluster.store(2) as local:
             def put(through, key, value=b"v"):
@@ -114,15 +116,14 @@ class WriteSlowdown(WithWorkspace):
 
             for number in range(1000):
                 put(store, b"key %d" % number, os.urandom(4000))
-                if number % 10 == 0 and metrics(behind)["ashlar_lsm_write_slowdown_percent", ""] >= 85:
+                if number % 10 == 0 and metrics(behind)["ashlar_lsm_write_slowdown_percent", ""] >= 70:
                     break
             self.wait_warning(first, "n3 is delaying writes until its flushes and compactions catch up")
 
             for call, node, table, send in (
                     ("put", 0, "default", lambda: put(store, b"small")), ("put", 2, "default", lambda: put(local, b"small")),
                     ("get", 0, "default", touch),
-                    ("put", 0, "single", lambda: single.put(b"%d" % next(numbers), b"v", overwrite=True,
-                                                            options=RequestOptions(traceparent=options.traceparent)))):
+                    ("put", 0, "single", lambda: single.put(b"%d" % next(numbers), b"v", overwrite=True, options=copy.copy(options)))):
                 def reported_rows():
                     # A write that finds no pause in progress starts one, which the next write has to wait for.
                     traced = [(one.wait_cause, one.wait_node) for one in (send().achieved for _ in range(3))]
