@@ -119,6 +119,16 @@ class WriteSlowdown(WithWorkspace):
                 if number % 10 == 0 and metrics(behind)["ashlar_lsm_write_slowdown_percent", ""] >= 70:
                     break
             self.wait_warning(first, "n3 is delaying writes until its flushes and compactions catch up")
+            behind.wait_told("writes are being delayed")
+
+            def times_out_in_a_pause():
+                put(local, b"small")
+                with self.assertRaises(StoreError) as failure:
+                    for _ in range(100):
+                        local.put(PutRequest(table="default", key=b"%d" % next(numbers), value=b"v", options=RequestOptions(
+                            traceparent=options.traceparent, timeout_ms=30)))
+                achieved = failure.exception.achieved
+                return achieved and (achieved.wait_cause, achieved.wait_node) == ("queue", "n3")
 
             for call, node, table, send in (
                     ("put", 0, "default", lambda: put(store, b"small")), ("put", 2, "default", lambda: put(local, b"small")),
@@ -131,8 +141,10 @@ class WriteSlowdown(WithWorkspace):
                                                           if (row["call"], row["waited_for"]) == (call, "write slowdown on n3")]
                 row = wait_until("the cause of a %s through n%d to table %s" % (call, node + 1, table), reported_rows)[0]
                 self.assertEqual((row["cause"], row["node"], row["from_node"]), ("queue", "n3", ""))
+            wait_until("the cause of a timeout", times_out_in_a_pause)
         os.remove(self.workspace.file("hang"))
         self.wait_healthy(first)
+        behind.wait_told("writes are no longer delayed")
 
 
 class StatusWarnings(WithWorkspace):

@@ -53,9 +53,15 @@ void NodeAlarms::check() {
                                               " s: check the disk and `dmesg`"));
     if (!hangs && self_.has(wire::Alarm::disk_hangs)) log_.write(LogLevel::info, "the data disk completes syncs again");
     hung_.set(hangs ? 1 : 0);
+    const bool delays = delays_writes();
+    if (delays && !self_.has(wire::Alarm::delays_writes))
+        log_.write(LogLevel::warn,
+                   "writes are being delayed until flushes and compactions catch up: write less, or add nodes or "
+                   "faster disks");
+    if (!delays && self_.has(wire::Alarm::delays_writes)) log_.write(LogLevel::info, "writes are no longer delayed");
     self_.alarms = alarm_bit(wire::Alarm::reported, true) | alarm_bit(wire::Alarm::disk_hangs, hangs) |
                    alarm_bit(wire::Alarm::connections_full, refuses_clients()) |
-                   alarm_bit(wire::Alarm::delays_writes, delays_writes());
+                   alarm_bit(wire::Alarm::delays_writes, delays);
     timer_.after(seconds(1), [this] { check(); });
 }
 

@@ -17,7 +17,6 @@ constexpr Duration look_in_need_every = seconds(1);
 constexpr Duration look_for_work_every = seconds(60);
 constexpr std::uint32_t read_failures_max = 3;  // then a file counts as damaged
 constexpr std::uint32_t failures_max = 10;      // in a row, a pause of the kernel between them: then writes wait for it
-constexpr std::uint64_t noticeable_slowdown_percent = 30;
 
 bool due(WallTime last, WallTime now, Duration every) {
     return now < last || last + every <= now;  // the wall clock may jump back
@@ -82,17 +81,6 @@ std::uint64_t Maintenance::backlog_percent() const {
 std::uint64_t Maintenance::slowdown_percent() const {
     const std::uint64_t overload = std::max(unflushed_percent(), picker_.overload_percent(*state_.version));
     return (std::clamp<std::uint64_t>(overload, 50, 100) - 50) * 2;
-}
-
-void Maintenance::log_slowdown() {
-    const std::uint64_t percent = slowdown_percent();
-    if (is_slowdown_logged_ ? percent != 0 : percent < noticeable_slowdown_percent) return;
-    is_slowdown_logged_ = !is_slowdown_logged_;
-    if (!is_slowdown_logged_) return state_.context.log.write(LogLevel::info, "writes are no longer delayed");
-    state_.context.log.write(
-        LogLevel::warn, kit::text("writes are being delayed until flushes and compactions catch up (",
-                                  state_.version->frozen.size(), " memtables and ", state_.version->levels[0].size(),
-                                  " level-0 SSTables are waiting): write less, or add nodes or faster disks"));
 }
 
 /// At 100, frozen_max memtables are waiting and the active one is full, too, so writes are rejected.
@@ -241,7 +229,6 @@ void Maintenance::drop_spent_range_tombstones() {
 
 void Maintenance::finished(Slice& slice) {
     busy_ = false;
-    if (slice.complete_) log_slowdown();
     manifest_number_ = manifest_->number();
     manifest_bytes_ = manifest_->bytes();
     if (slice.free_bytes_) {

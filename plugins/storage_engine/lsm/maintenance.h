@@ -61,7 +61,6 @@ private:
     struct Task;
 
     std::uint64_t unflushed_percent() const;
-    void log_slowdown();
     Task* choose(WallTime now);
     void start_flush(WallTime now);
     void start_compaction(WallTime now);
@@ -95,7 +94,6 @@ private:
     std::uint64_t manifest_bytes_ = 0;
     std::uint64_t log_begun_ = 0;       ///< the highest segment the manifest knows of
     std::uint64_t manifest_floor_ = 0;  ///< The first segment that a start would replay.
-    bool is_slowdown_logged_ = false;
     bool busy_ = false;
     bool look_ = true;
     WallTime looked_;

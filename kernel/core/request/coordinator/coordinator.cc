@@ -41,7 +41,7 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
       members_(members),
       requests_(meter.status_only("request_orders")),
       replica_(engine, works, syncs, hints, *this),
-      ops_(context_, members, meter, run_id),
+      ops_(context_, syncs, members, meter, run_id),
       common_protocol_(changes, members),
       quorum_write_(context_, ops_, replica_, syncs, hints, recent_, meter),
       forwarder_(context_, members, ops_, *this, meter, run_id),

@@ -240,8 +240,11 @@ void Operations::note_unanswered(const port::Turn& turn, Operation& op, const Re
     using Cause = wire::WaitCause;
     const Instant now = turn.now.steady;
     const NodeId node = ask.target.node;
-    if (node == context_.catalogue.self())
-        return op.waits.note(turn, ask.sent, op.stage() == Stage::with_leader ? Cause::queue : Cause::disk);
+    if (node == context_.catalogue.self()) {
+        const bool is_serial = op.stage() == Stage::with_leader;
+        if (!is_serial && !op.is_writing()) return op.waits.note(turn, ask.sent, Cause::disk);
+        return op.waits.note_sync(turn, ask.sent, syncs_.pause(), node, is_serial ? Cause::queue : Cause::disk);
+    }
     // Watch for a late response that explains the delay. Leaders and coordinators are excluded, because they may be
     // waiting for other nodes themselves.
     if (op.stage() != Stage::with_leader && op.stage() != Stage::forwarded)

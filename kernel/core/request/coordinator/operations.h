@@ -21,9 +21,11 @@ namespace ashlar::request {
 
 class Operations {
 public:
-    /// `run_id` is a random number drawn at this start. `context` must outlive this object.
-    Operations(const AdmissionContext& context, member::Members& members, Meter& meter, std::uint64_t run_id)
+    /// `run_id` is a random number drawn at this start. The other arguments must outlive this object.
+    Operations(const AdmissionContext& context, const tables::GroupCommit& syncs, member::Members& members,
+               Meter& meter, std::uint64_t run_id)
         : context_(context),
+          syncs_(syncs),
           members_(members),
           timings_(context.limits, meter),
           slow_(context.catalogue, members),
@@ -134,6 +136,7 @@ private:
     bool is_joint(Token token) const;
 
     const AdmissionContext& context_;
+    const tables::GroupCommit& syncs_;
     member::Members& members_;
     LatencyTracker timings_;
     SlowRequests slow_;

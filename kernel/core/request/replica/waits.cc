@@ -44,9 +44,10 @@ void Waits::note_long_response(const port::Turn& turn, Instant sent, NodeId from
               {theirs.longest.seen_at(from), theirs.total});
 }
 
-void Waits::note_long_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self) {
+void Waits::note_long_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self,
+                           wire::WaitCause rest) {
     const Duration paused = std::min(pause.ended, turn.now.steady) - std::max(pause.began, since);
-    note_long(turn, since, {wire::WaitCause::disk},
+    note_long(turn, since, {rest},
               paused.us > 0 ? wire::Waited{wire::Wait::write_slowdown(self, paused), paused} : wire::Waited{});
 }
 

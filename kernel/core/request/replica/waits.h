@@ -32,9 +32,11 @@ public:
     void note(const port::Turn& turn, Instant since, wire::WaitCause cause, NodeId node = {}, NodeId from = {}) {
         if (turn.now.steady.us - since.us > ignored.us) note_long(turn, since, {cause, node, from}, {});
     }
-    /// Records a wait for a sync on this node, `self`. The part that fell into `pause` counts as a write slowdown.
-    void note_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self) {
-        if (turn.now.steady.us - since.us > ignored.us) note_long_sync(turn, since, pause, self);
+    /// Records a wait for a sync on this node, `self`. The part that fell into `pause` counts as a write slowdown, and
+    /// the remainder is attributed to `rest`.
+    void note_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self,
+                   wire::WaitCause rest = wire::WaitCause::disk) {
+        if (turn.now.steady.us - since.us > ignored.us) note_long_sync(turn, since, pause, self, rest);
     }
     /// Notes a wait that began when the previous one ended.
     void note_since_last(const port::Turn& turn, wire::WaitCause cause) { note(turn, idle_since_, cause); }
@@ -61,7 +63,8 @@ private:
     void note_long(const port::Turn& turn, Instant since, wire::Wait rest, const wire::Waited& theirs);
     void note_long_response(const port::Turn& turn, Instant sent, NodeId from, const wire::Waited& theirs,
                             const member::Members& members);
-    void note_long_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self);
+    void note_long_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self,
+                        wire::WaitCause rest);
     void add(Instant since, const wire::Wait& wait);
 
     Instant arrived_{0};
