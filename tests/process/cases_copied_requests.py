@@ -7,7 +7,7 @@ import unittest
 import shifted_clock
 from cases_mirror import into
 from followers import cli_of, ok
-from harness import Workspace
+from harness import Workspace, closed_port
 from http_api import Api, new_request_id, succeed
 
 TABLE = "counters"
@@ -92,3 +92,15 @@ class Copies(unittest.TestCase):
             ok(self.west.cli, "import", file, "-t", TABLE)
             self.assert_unknown(self.west, *writes)
             self.assertEqual(self.increment(self.west, "hits"), 2)
+
+    def test_a_read_only_target_can_be_checked(self):
+        self.increment(self.east, "hits")
+        self.mirror(self.east, self.west)
+        ok(self.west.cli, "table", "alter", TABLE, "--read-only")
+        self.mirror(self.east, self.west, "--check")
+
+    def test_new_writes_work_after_a_promotion_that_cannot_reach_the_client_port(self):
+        self.increment(self.east, "hits")
+        self.mirror(self.east, self.west)
+        ok(self.west.cli, "table", "promote", TABLE, "-e", "127.0.0.1:%d" % closed_port())
+        self.assertEqual(self.increment(self.west, "hits"), 2)

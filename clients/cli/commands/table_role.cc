@@ -147,9 +147,9 @@ Exit run(const TablePromotion& wanted, Session& session) {
         // The promotion has invalidated the mirror records, so a failure to remove one is harmless.
         for (const std::string& key : seen->keys)
             if (!store.remove(key)) break;
-        // Wait until new request IDs are later than the mirror's last copies, which are dated ahead.
-        if (seen->is_serial) pause_unless_interrupted(mirror::client_lead_us / 1000);
     }
+    // Wait until new request IDs are later than the mirror's last copies to a serial table, which are dated ahead.
+    if (!seen || seen->is_serial) pause_unless_interrupted(mirror::client_lead_us / 1000);
     return print_role(session, *answer, std::move(document), text);
 }
 

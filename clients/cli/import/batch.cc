@@ -16,6 +16,10 @@ std::string new_copy_id() {
     return kit::copy_id(WallTime{now_us()}, client::new_request_id());
 }
 
+bool should_resend(std::int32_t error_code, bool may_have_landed) {
+    return client::is_transient(error_code) || (may_have_landed && error_code == client::api.ERROR_INVALID_REQUEST);
+}
+
 /// A value that expires within this time is sent with a relative TTL and without its absolute expiry time. A node whose
 /// clock is ahead could otherwise consider the value expired, and reject it together with its siblings.
 constexpr std::int64_t nearly_expired_us = 5'000'000;

@@ -157,7 +157,7 @@ Result<Done> Pipeline::judge(Flight& flight, const Which& which, const thrift::M
             continue;
         }
         std::string example = preview(flight.batch.records[which[i]].key, example_bytes) + ": " + item.detail;
-        if (is_transient(item.error_code)) {
+        if (should_resend(item.error_code, item.may_have_landed)) {
             flight.again.push_back(which[i]);
             flight.why = item.detail;
             if (item.__isset.retry_after_ms)

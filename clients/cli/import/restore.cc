@@ -150,7 +150,7 @@ Result<std::vector<Restorer::Reply>> Restorer::ask(const Batch& batch, const std
 
 bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
     const std::int32_t error_code = reply.refusal.error_code;
-    if (is_transient(error_code)) {
+    if (should_resend(error_code, reply.refusal.may_have_landed)) {
         course.why = reply.refusal.detail;
         return false;
     }

@@ -115,11 +115,12 @@ void send_write(thrift::AshlarClient& client, const WriteRules& rules, const Key
 }
 
 /// Returns the outcome of a write that has failed. If a serial key cannot tell whether it has applied the write, the
-/// key must be read again. A mark gets that response only from a node before 0.15.0, which has no use for it.
+/// key must be read again. The rejection of a mark by a read-only table or a node before 0.15.0 is ignored, because the
+/// key already has the right value.
 Result<Done> outcome_of_failure(const WriteRules& rules, const KeyWrites& one, Failure why, bool may_have_landed) {
-    if (!rules.is_serial || !may_have_landed || why.error_code != client::api.ERROR_INVALID_REQUEST) return why;
+    if (!rules.is_serial || why.error_code != client::api.ERROR_INVALID_REQUEST) return why;
     if (one.writes[one.next].kind == KeyWrite::Kind::mark) return Done{};
-    why.error_code = client::api.ERROR_CONFLICT;
+    if (may_have_landed) why.error_code = client::api.ERROR_CONFLICT;
     return why;
 }
 

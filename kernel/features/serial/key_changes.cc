@@ -47,11 +47,11 @@ WallTime written_time(const kit::SerialRecord& record) {
 }
 
 /// Returns the time up to which the requests behind a restored or copied value may be dated. The limits keep one fast
-/// clock from making the key reject new IDs for long.
+/// clock, the sender's or the leader's, from making the key reject new IDs for long.
 WallTime latest_request_in_copy(const SerialRequest& asked, WallTime now) {
     if (asked.written.us != 0) return std::min(now, asked.written + wrong_clock_lead);
     const WallTime claimed = kit::time_of(asked.request);
-    return claimed > now + wrong_clock_lead ? now : std::max(now, claimed);
+    return claimed > now + wrong_clock_lead ? now : std::clamp(now, claimed, claimed + wrong_clock_lead);
 }
 
 SerialResponse serial_failure(Code code, View detail, bool may_have_landed) {
@@ -342,18 +342,31 @@ void KeyChanges::forget_records() {
 }
 
 /// Prepares for a restored or copied value, which reflects requests of which this key has no record. A retry of one of
-/// those must have an unknown outcome. Dropping the anchor makes every replica begin a new RecordHistory.
+/// those must have an unknown outcome. Only the records of earlier copies stay, so that none of them is applied again.
+/// They are marked as retries, because an entry without an anchor makes every replica begin a new RecordHistory.
 void KeyChanges::forget_requests_in_copy(const SerialRequest& asked) {
-    for (std::size_t i = 0; i < entry_.record_count(); ++i) add_to_forgotten(kit::serial_record(entry_.records, i));
+    Bytes copies;
+    for (std::size_t i = 0; i < entry_.record_count(); ++i) {
+        kit::SerialRecord record = kit::serial_record(entry_.records, i);
+        if (!kit::is_copy_id(record.id)) {
+            add_to_forgotten(record);
+            continue;
+        }
+        record.repeated = true;
+        kit::append_serial_record(copies, record);
+    }
     forgotten_.add_all_until(latest_request_in_copy(asked, times_.now));
-    entry_.records = {};
+    entry_.records = records_ = std::move(copies);
     noted_ = 0;
     history_ = nullptr;
     changed_ = true;
 }
 
 void KeyChanges::add_to_forgotten(const kit::SerialRecord& record) {
-    if (record.timed || is_marked_as_timed(record.id)) forgotten_.add(record.id, record.repeated);
+    // A copy does not count as a retry here, because a mirror's IDs are dated ahead, where they would collide with the
+    // first attempts that follow a failover.
+    const bool was_retry = record.repeated && !kit::is_copy_id(record.id);
+    if (record.timed || is_marked_as_timed(record.id)) forgotten_.add(record.id, was_retry);
 }
 
 Bytes KeyChanges::finish(const kit::SerialBallot& ballot) {

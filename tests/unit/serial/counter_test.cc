@@ -387,6 +387,35 @@ TEST_F(SerialCounterKey, ACopyCoversRequestsUpToTheLaterClockUnlessThatIsFarAhea
     EXPECT_EQ(result_of(retry(add())), applied(8));
 }
 
+TEST_F(SerialCounterKey, ACopyOnALeaderWithAFastClockRejectsNewIdsForAtMostAMinute) {
+    const WallTime right = std::exchange(now_, now_ + seconds(3'600));
+    round({copy(SerialRequest::Kind::put, "7", seconds(-3'600))});
+    now_ = right + seconds(61);
+    EXPECT_EQ(result_of(retry(add())), applied(8));
+}
+
+TEST_F(SerialCounterKey, ALateDuplicateOfACopyDoesNotReplaceALaterCopy) {
+    const auto first = copy(SerialRequest::Kind::put, "1");
+    round({first});
+    round({copy(SerialRequest::Kind::put, "2"), copy(SerialRequest::Kind::settle)});
+    round({copy(SerialRequest::Kind::put, "3")});
+    round({first});
+    EXPECT_EQ(stored().value, "3");
+}
+
+TEST_F(SerialCounterKey, TheRecordsOfEarlierCopiesAreBoundedAndDoNotContinueTheHistory) {
+    for (int i = 0; i < 300; ++i) round({copy(SerialRequest::Kind::put, "1", seconds(1))});
+    EXPECT_LE(stored().record_count(), 2 * KeyChanges::records_max);
+    const auto at_source = retry(add());
+    now_ = now_ + seconds(2);
+    round({copy(SerialRequest::Kind::put, "1")});
+    const auto at_target = retry(add());
+    EXPECT_EQ(result_of(at_target), applied(2));
+    round({copy(SerialRequest::Kind::put, "7")});
+    for (const auto& request : {at_source, at_target}) EXPECT_TRUE(is_unknown(request));
+    others_add(20, 50);
+}
+
 port::Request incrementing() {
     port::Request out = test::TestNode::order_of(port::Call::increment, "hits");
     out.increment.amount = 1;
