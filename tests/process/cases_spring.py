@@ -231,6 +231,15 @@ class StarterRules:
         return node
 
     @classmethod
+    def start_nodes_with_different_limits(cls):
+        """Returns the addresses of a node with a raised limit for entries, and of one with the default."""
+        cluster = Cluster(cls.workspace, 2, **QUICK)
+        cluster.daemons[0].environment["ASHLAR_LIMITS_ENTRY_BYTES"] = "65536"
+        create_tables(cluster.start().daemons[0], {"sessions": []})
+        cluster.wait_table("sessions")
+        return ",".join(daemon.endpoint for daemon in cluster.daemons)
+
+    @classmethod
     @functools.cache
     def compile_released_starter(cls):
         """Returns the directory with the classes of its session repository, or None if this clone lacks the commit."""
@@ -260,7 +269,8 @@ class StarterRules:
                                   limits__handshake_timeout="1m").start()
         properties = {"node": cls.node.endpoint, "admin": cls.node.admin_endpoint, "cli": ASHLAR, "tls.node": secure.endpoint,
                       "tls.directory": workspace.file("ashlar-keys/client-web"), "shifted.node": cls.start_node_with_shifted_clock().endpoint,
-                      "clock.file": workspace.file("clock"), "released": cls.compile_released_starter()}
+                      "clock.file": workspace.file("clock"), "released": cls.compile_released_starter(),
+                      "unequal.nodes": cls.start_nodes_with_different_limits()}
         try:
             output = cls.run_java(cls.class_path, *("-Dtest.%s=%s" % one for one in properties.items()), "org.junit.platform.console.ConsoleLauncher",
                                   "execute", "--scan-class-path", cls.class_path[0], "--details", "none", "--reports-dir", os.path.dirname(report)).stdout

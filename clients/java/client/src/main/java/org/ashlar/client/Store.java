@@ -2,8 +2,10 @@ package org.ashlar.client;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /**
  * A client for one cluster. It routes each request to a replica of its key, retries when that is safe, and fails over to other nodes
@@ -47,8 +49,8 @@ public final class Store implements AutoCloseable {
     }
 
     /**
-     * Returns the maximum size of a key and its value together. That is the lowest {@code limits.entry_bytes} of the nodes that the store has
-     * connected to, so this sends a request only if there are none yet.
+     * Returns the maximum size of a key and its value together. That is the lowest {@code limits.entry_bytes} of the reachable nodes that
+     * the store has connected to, so this sends a request only if it has not connected to any yet. A node counts until a call to it fails.
      */
     public int maxEntryBytes() {
         return reportedEntryLimit().orElseGet(() -> {
@@ -60,8 +62,9 @@ public final class Store implements AutoCloseable {
     /** Seeds count only until a member has reported its limit. They are rarely contacted afterwards, so theirs may be out of date. */
     private OptionalInt reportedEntryLimit() {
         Ring ring = client.router.ring();
-        OptionalInt limit = lowestEntryLimit(ring.members);
-        return limit.isPresent() ? limit : lowestEntryLimit(ring.nodes);
+        List<Node> reachable = ring.members.stream().filter(node -> !node.health.isFailing()).toList();
+        return Stream.of(reachable, ring.members, ring.nodes).map(Store::lowestEntryLimit).filter(OptionalInt::isPresent).findFirst()
+                .orElse(OptionalInt.empty());
     }
 
     private static OptionalInt lowestEntryLimit(Collection<Node> nodes) {

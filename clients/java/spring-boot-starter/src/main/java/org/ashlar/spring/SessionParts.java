@@ -1,6 +1,5 @@
 package org.ashlar.spring;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -10,14 +9,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 import org.ashlar.spring.SessionRecord.Field;
 import org.ashlar.spring.SessionRecord.State;
 
 /**
  * A session that is divided into records which each fit into one value. They are stored as siblings, and merge into the whole.
  *
- * <p>The head is written last, and that write commits the save. A part with changed attributes has a unique label, and counts only if a
- * head has that label too. Until then the part is pending.
+ * <p>A part with changed attributes has a unique label, which its head has too. The head and its labelled parts count only once all of them
+ * are stored. Any other save may drop a part that has no head yet, and then leaves a whole session of its own.
  *
  * @param head has the metadata, the tombstones and a placeholder for each other part, so that a reader notices if that part is missing
  * @param rest the parts with the attributes that the head lacks
@@ -25,24 +25,46 @@ import org.ashlar.spring.SessionRecord.State;
 record SessionParts(SessionRecord head, List<SessionRecord> rest) {
     /** The prefix of a label. A label is stored as a tombstone, so that it is no part of the session's values. */
     static final String LABEL = "#";
-    /** The timestamp of the metadata in a part. It distinguishes a part from a head, and lets the metadata of every head win. */
+    /** The timestamp of the label and the metadata in a part. It distinguishes a part from a head, and lets the metadata of every head win. */
     private static final long PART_TIMESTAMP = 2;
-    /** A part that has been pending for this long belongs to a save that has failed. */
-    private static final Duration MAX_PENDING = Duration.ofMinutes(10);
 
     /** Returns the siblings that make up the session. These are none if there is no head. */
     static List<SessionRecord> committed(List<SessionRecord> siblings) {
-        List<SessionRecord> heads = siblings.stream().filter(sibling -> !isPart(sibling)).toList();
-        return siblings.stream().filter(sibling -> !isPart(sibling)
-                || heads.stream().anyMatch(head -> head.isLive() && labelOf(sibling).map(head.fields()::containsKey).orElse(true))).toList();
+        List<SessionRecord> waiting = waitingHeads(siblings);
+        List<SessionRecord> heads = heads(siblings).filter(head -> !waiting.contains(head)).toList();
+        return siblings.stream().filter(sibling -> !isPart(sibling) ? !waiting.contains(sibling)
+                : heads.stream().anyMatch(head -> labelOf(sibling).map(head.fields()::containsKey).orElse(true))).toList();
     }
 
-    /** Returns the parts of saves that may still be in progress. A write that replaces the siblings must store these again. */
-    static List<SessionRecord> pending(List<SessionRecord> siblings) {
-        List<SessionRecord> committed = committed(siblings);
-        long oldest = (System.currentTimeMillis() - MAX_PENDING.toMillis()) * 1000;
-        return siblings.stream().filter(part -> !committed.contains(part))
-                .filter(part -> labelOf(part).filter(label -> part.fields().get(label).timestamp() > oldest).isPresent()).toList();
+    /** Returns the heads that lack a labelled part, unless there is no other head that could serve as the session. */
+    static List<SessionRecord> waitingHeads(List<SessionRecord> siblings) {
+        List<SessionRecord> waiting = heads(siblings).filter(head -> unfilled(head, siblings).anyMatch(name -> name.startsWith(LABEL))).toList();
+        return waiting.size() < heads(siblings).count() ? waiting : List.of();
+    }
+
+    /** Returns whether any head has all its parts. */
+    static boolean hasWholeSession(List<SessionRecord> siblings) {
+        return heads(siblings).anyMatch(head -> unfilled(head, siblings).findAny().isEmpty());
+    }
+
+    private static Stream<SessionRecord> heads(List<SessionRecord> siblings) {
+        return siblings.stream().filter(sibling -> sibling.isLive() && !isPart(sibling));
+    }
+
+    /** Returns the names of the head's placeholders for which no sibling has a field. */
+    private static Stream<String> unfilled(SessionRecord head, List<SessionRecord> siblings) {
+        return head.fields().keySet().stream().filter(name -> head.fields().get(name).equals(SessionRecord.PLACEHOLDER) && siblings.stream()
+                .allMatch(other -> other.fields().getOrDefault(name, SessionRecord.PLACEHOLDER).equals(SessionRecord.PLACEHOLDER)));
+    }
+
+    List<SessionRecord> labelled() {
+        return rest.stream().filter(part -> labelOf(part).isPresent()).toList();
+    }
+
+    /** Returns whether the siblings have these changes or later ones, so that storing the parts again would make no difference. */
+    boolean isContainedIn(List<SessionRecord> siblings) {
+        List<SessionRecord> all = Stream.of(siblings, rest, List.of(head)).flatMap(List::stream).toList();
+        return SessionRecord.merge(all).values().equals(SessionRecord.merge(siblings).values());
     }
 
     /** Returns a part with only the siblings' tombstones of removed fields, if there are any. Without a head, it is no session. */
@@ -70,7 +92,7 @@ record SessionParts(SessionRecord head, List<SessionRecord> rest) {
 
     /**
      * Divides a record into parts of at most {@code maxBytes}, or returns an empty result if that is impossible. If the attributes that
-     * differ from {@code stored} fit into the head, they go there, so that no part is ever pending.
+     * differ from {@code stored} fit into the head, they go there, so that no part needs a label.
      */
     static Optional<SessionParts> of(SessionRecord record, SessionRecord stored, int maxBytes) {
         List<String> attributes = record.values().fields().keySet().stream().filter(name -> name.startsWith(SessionValues.ATTRIBUTE)).sorted().toList();
@@ -114,8 +136,9 @@ record SessionParts(SessionRecord head, List<SessionRecord> rest) {
         Map<String, Field> fields = new TreeMap<>();
         SessionValues.REQUIRED.forEach(name -> fields.put(name, new Field(PART_TIMESTAMP, record.fields().get(name).value())));
         attributes.forEach(name -> fields.put(name, record.fields().get(name)));
-        attributes.stream().filter(name -> !isUnchanged(record, stored, name)).findFirst().ifPresent(changed -> fields.put(
-                LABEL + Long.toHexString(ThreadLocalRandom.current().nextLong()), new Field(fields.get(changed).timestamp(), null)));
+        if (!attributes.stream().allMatch(name -> isUnchanged(record, stored, name))) {
+            fields.put(LABEL + Long.toHexString(ThreadLocalRandom.current().nextLong()), new Field(PART_TIMESTAMP, null));
+        }
         return new SessionRecord(State.LIVE, fields, 0, List.of());
     }
 

@@ -79,6 +79,10 @@ record SessionRecord(State state, Map<String, Field> fields, long floor, List<St
                 }
             });
         }
+        if (fields.containsValue(PLACEHOLDER) && SessionParts.hasWholeSession(siblings)) {
+            // A slow save's head can name an attribute that has been removed since, and whose tombstone is gone too.
+            fields.values().removeIf(PLACEHOLDER::equals);
+        }
         return new SessionRecord(state, fields, siblings.stream().mapToLong(SessionRecord::floor).max().orElse(0), List.of());
     }
 

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.ashlar.client.AshlarException;
 import org.ashlar.client.Entry;
@@ -32,6 +33,8 @@ final class SessionTable {
     /** Beyond this size, two generations of a session's parts would come too close to the nodes' limit for all siblings of a key. */
     private static final int MAX_GROWN_BYTES = 1 << 20;
     private static final long MAX_PAUSE_FOR_PARTS_MILLIS = 512;
+    /** Once a key has this many siblings, a head that still waits for its parts is taken to belong to a save that has failed. */
+    private static final int MAX_SIBLINGS_WHILE_WAITING = 50;
     private static final String REMEDY = ": store less in the session, or raise limits.entry_bytes on the nodes";
 
     private final Table<SessionRecord> table;
@@ -125,9 +128,7 @@ final class SessionTable {
             if (entry.value().hasEnded()) {
                 return replaceWithMarker(entry, entry.value());
             }
-            long timeouts = SessionParts.committed(entry.siblings()).stream().filter(SessionRecord::isLive)
-                    .map(sibling -> sibling.values().timeout()).distinct().count();
-            if (timeouts < 2) {
+            if (timeoutsOf(entry).size() < 2) {
                 return entry;
             }
             write(entry, entry.value().values(), Renewal.FROM_NOW, 0);
@@ -136,6 +137,11 @@ final class SessionTable {
         } catch (AshlarException e) {
             return entry; // The read is valid anyway, and the next one repeats the write.
         }
+    }
+
+    private static Set<Duration> timeoutsOf(Entry<SessionRecord> entry) {
+        return SessionParts.committed(entry.siblings()).stream().filter(SessionRecord::isLive)
+                .map(sibling -> sibling.values().timeout()).collect(Collectors.toSet());
     }
 
     /** Replaces the siblings of a session that has ended. After a move their tombstones stay, because that move may not have seen them yet. */
@@ -159,13 +165,33 @@ final class SessionTable {
      */
     void write(Entry<SessionRecord> read, SessionValues values, Renewal renewal, long allowedGrowth) {
         SessionRecord stored = completeRecordOf(read);
-        SessionParts parts = divide(read.key(), stored, values, allowedGrowth);
-        List<SessionRecord> rest = new ArrayList<>(parts.rest());
-        if (stored.isLive()) {
-            rest.addAll(SessionParts.pending(read.siblings()));
+        SessionParts parts;
+        try {
+            parts = divide(read.key(), stored, values, allowedGrowth);
+        } catch (RejectedException tooLarge) {
+            writeUndivided(read, values, renewal, tooLarge);
+            return;
         }
         addToIndex(idOf(read), values);
-        saveParts(read, parts.head(), rest, ttlFor(read, values, renewal));
+        Duration ttl = ttlFor(read, values, renewal);
+        // Another save's head must stay until its parts have arrived, unless that would let siblings with an old timeout outlast this write.
+        boolean keepsSiblings = !SessionParts.waitingHeads(read.siblings()).isEmpty() && read.siblings().size() < MAX_SIBLINGS_WHILE_WAITING
+                && timeoutsOf(read).equals(Set.of(values.timeout()));
+        saveParts(read, parts, ttl, keepsSiblings);
+        if (stored.isLive() && !parts.labelled().isEmpty()) {
+            secureParts(read, parts, ttl);
+        }
+    }
+
+    /** The lowest limit may be that of a node which has just failed, or which does not receive this write, so the receiving node decides. */
+    private void writeUndivided(Entry<SessionRecord> read, SessionValues values, Renewal renewal, RejectedException tooLarge) {
+        addToIndex(idOf(read), values);
+        try {
+            save(read, recordOf(read).withValues(values, SessionRecord.TOMBSTONE_BYTES), ttlFor(read, values, renewal));
+        } catch (RejectedException e) {
+            tooLarge.addSuppressed(e);
+            throw Rejections.hasTooManySiblings(e) ? e : tooLarge;
+        }
     }
 
     /** A session that is too large for one value is stored without its tombstones if that is enough, and otherwise in several parts. */
@@ -199,11 +225,16 @@ final class SessionTable {
     }
 
     /** Writes the head last, because that write commits the parts and replaces the old siblings. A failure before it changes nothing. */
-    private void saveParts(Entry<SessionRecord> read, SessionRecord head, List<SessionRecord> rest, Duration ttl) {
+    private void saveParts(Entry<SessionRecord> read, SessionParts parts, Duration ttl, boolean keepsSiblings) {
+        List<SessionRecord> rest = parts.rest();
         int added = 0;
         try {
             for (; added < rest.size(); added++) {
                 addSibling(read, rest.get(added), ttl);
+            }
+            if (keepsSiblings) {
+                addSibling(read, parts.head(), ttl);
+                return;
             }
         } catch (RejectedException | OutcomeUnknownException e) {
             if (!Rejections.isCrowded(e)) {
@@ -211,8 +242,26 @@ final class SessionTable {
             }
         }
         // A crowded key accepts only writes with a causal context, so the remaining parts follow the head, and readers wait for them.
-        save(read, head, ttl);
+        save(read, parts.head(), ttl);
         rest.subList(added, rest.size()).forEach(part -> save(read, part, ttl));
+    }
+
+    /**
+     * Writes the labelled parts once more after their head. Checking for them would not be enough, because a save that has read them without
+     * the head may still replace them. Whoever reads these copies sees the head too. If even the head has been dropped, all is written again.
+     */
+    private void secureParts(Entry<SessionRecord> read, SessionParts parts, Duration ttl) {
+        for (int attempt = 1;; attempt++) {
+            parts.labelled().forEach(part -> save(read, part, ttl));
+            Entry<SessionRecord> current = get(idOf(read));
+            if (!recordOf(current).isLive() || parts.isContainedIn(current.siblings())) {
+                return;
+            }
+            if (attempt == MAX_ATTEMPTS) {
+                throw new IllegalStateException("the session was not saved, because concurrent saves kept replacing its parts");
+            }
+            saveParts(read, parts, ttl, false);
+        }
     }
 
     /** Returns the TTL for a write, or null if the session keeps its expiry. */

@@ -11,13 +11,8 @@ import org.ashlar.client.Store;
 
 /** Runs tasks so that only one of them sends a request at a time. A seed decides their order, so every race can be repeated. */
 final class Interleaving {
-    /** The requests of the tasks must go through this store. */
-    static final Store STORE = Ashlar.builder().nodes(Fixtures.NODE).timeout(Duration.ofMinutes(1)).onCall(attempt -> {
-        if (Thread.currentThread() instanceof Task task) {
-            task.paused.release();
-            task.turn.acquireUninterruptibly();
-        }
-    }).connect();
+    /** The requests of the tasks must go through this store, or through another that calls {@link #pause} after each request. */
+    static final Store STORE = Ashlar.builder().nodes(Fixtures.NODE).timeout(Duration.ofMinutes(1)).onCall(attempt -> pause()).connect();
     private static final int MAX_REQUESTS_IN_A_ROW = 8;
 
     private static final class Task extends Thread {
@@ -42,6 +37,13 @@ final class Interleaving {
     }
 
     private Interleaving() {}
+
+    static void pause() {
+        if (Thread.currentThread() instanceof Task task) {
+            task.paused.release();
+            task.turn.acquireUninterruptibly();
+        }
+    }
 
     static void run(int seed, Runnable... work) {
         Random random = new Random(new Random(seed).nextLong()); // The first numbers of neighbouring seeds would be alike.

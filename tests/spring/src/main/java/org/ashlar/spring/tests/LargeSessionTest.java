@@ -243,6 +243,7 @@ class LargeSessionTest {
                     .onCall(attempt -> rejected.addAndGet(attempt.code() == ErrorCode.INVALID_REQUEST ? 1 : 0)).connect()) {
                 Sessions counted = open(store, "sessions");
                 String id = counted.request(counted.create(Map.of()), largeChange("large"));
+                counted.request(id, session -> session.setAttribute("cart", "tea"));
                 assertThat(store.table("sessions").withLatest().get(stored(id).key()).siblings()).hasSize(node.equals(Fixtures.NODE) ? 4 : 1);
             }
         }
@@ -295,5 +296,7 @@ class LargeSessionTest {
         for (int i = 0; i < 6; i++) {
             assertThat(withClocks.attributes(withClocks.request(id, setting("large" + i, incompressible(4000))))).isEqualTo(expected);
         }
+        withClocks.request(id, setting("large0", incompressible(6000)).andThen(setting("large1", incompressible(6000))));
+        assertThat(withClocks.attributes(id)).isEqualTo(expected);
     }
 }

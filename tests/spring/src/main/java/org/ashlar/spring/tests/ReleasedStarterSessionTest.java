@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.ashlar.spring.AshlarSessionRepository;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,6 +44,7 @@ class ReleasedStarterSessionTest {
         Object builder = loader.loadClass("org.ashlar.client.Ashlar").getMethod("builder").invoke(null);
         builder.getClass().getMethod("nodes", String.class).invoke(builder, Fixtures.NODE);
         builder.getClass().getMethod("timeout", Duration.class).invoke(builder, Duration.ofMinutes(1));
+        builder.getClass().getMethod("onCall", Consumer.class).invoke(builder, (Consumer<Object>) attempt -> Interleaving.pause());
         releasedStore = (AutoCloseable) builder.getClass().getMethod("connect").invoke(builder);
         Object serializer = loader.loadClass("org.ashlar.spring.AshlarSerializer").getMethod("java", ClassLoader.class, ObjectInputFilter.class)
                 .invoke(null, loader, null);
@@ -68,6 +70,33 @@ class ReleasedStarterSessionTest {
             assertThat(one.repository().findByPrincipalName("ann")).containsOnlyKeys(newId);
             one.repository().deleteById(id);
             assertThat(other.attributes(newId)).isNull();
+        }
+    }
+
+    @Test
+    void aLargeSaveSurvivesSavesOfBothStartersBetweenItsWrites() {
+        String id = current.create(Map.of());
+        OvertakenSaveTest.saveWithPauses(namespace, id, OvertakenSaveTest::setLargeAttributes, Map.of(1, () -> {
+            released.request(id, session -> session.setAttribute("old", 1));
+            current.request(id, session -> session.setAttribute("new", 1));
+        }));
+        assertThat(current.attributes(id)).containsOnlyKeys("first", "second", "old", "new");
+    }
+
+    @Test
+    void noOrderOfSavesByBothStartersAndAFastClockLosesTheSession() {
+        Sessions large = Sessions.of(new AshlarSessionRepository(Interleaving.STORE, "sessions", null, namespace, JAVA));
+        Sessions fast = FastClock.open(Interleaving.STORE, namespace);
+        for (int seed = 0; seed < 60; seed++) {
+            String id = current.create(Map.of("cart", "tea"));
+            Interleaving.run(seed, () -> large.request(id, OvertakenSaveTest::setLargeAttributes), () -> {
+                try {
+                    released.request(id, session -> session.setAttribute("old", 1));
+                } catch (RuntimeException e) {
+                    assertThat(e).hasMessageContaining("limits.entry_bytes");
+                }
+            }, () -> List.of(1, 2).forEach(number -> fast.request(id, session -> session.setAttribute("new", number))));
+            assertThat(current.attributes(id)).as("seed %d", seed).containsEntry("cart", "tea").containsEntry("new", 2);
         }
     }
 
