@@ -5,7 +5,7 @@
 
 const { AshlarError, CODES, isWriteRefused, Rejected } = require('./lib/errors.js')
 const { SPARE } = require('./lib/expiry.js')
-const { growsTooLarge, saveInParts } = require('./lib/session-parts.js')
+const { divided, growsTooLarge, saveInParts, waitForParts } = require('./lib/session-parts.js')
 const { Predecessor, snapshot } = require('./lib/session-predecessor.js')
 const { changed, codec, compressed, joined, valuesOf } = require('./lib/session-records.js')
 const { connect } = require('./lib/store.js')
@@ -63,6 +63,13 @@ function unlessOurs(why) {
   if (!(why instanceof AshlarError)) throw why
 }
 
+/**
+ * Whether the nodes have rejected a record as invalid, as they do if it is too large. After a lost response, the rejection of the retry
+ * arrives as OutcomeUnknown.
+ * @param {any} why
+ */
+const isInvalid = why => why instanceof AshlarError && why.code === CODES.INVALID_REQUEST
+
 /** @param {any} entry @returns {boolean} */
 const isLive = entry => Boolean(entry.value?.keys) && (entry.value.until ?? Infinity) > Date.now()
 
@@ -89,9 +96,12 @@ function sessionStore(session, options = {}) {
     return Number.isNaN(left) ? ttlMs : left
   }
 
+  /** @param {string} id @param {number} [touchMs] @returns {Promise<any>} */
+  const readWhole = async (id, touchMs) => waitForParts(table, await table.get(id, { touchMs }))
+
   /** @param {string} id @param {number} [touchMs] */
   async function read(id, touchMs) {
-    const entry = await table.get(id, { touchMs })
+    const entry = await readWhole(id, touchMs)
     /** @type {SessionRecord[]} */
     const siblings = entry.siblings
     // If the siblings have different TTLs, save their merge now, or the changes in the shorter-lived ones would be lost when those expire.
@@ -103,31 +113,37 @@ function sessionStore(session, options = {}) {
 
   /**
    * Saves changes to a session's keys. If the record is too large, this retries without the tombstones of removed keys, and then with
-   * compression. If concurrent writes have made it too large even for that, it is stored in parts. The TTL follows from the stored cookie,
-   * which another request may have changed.
+   * compression. If concurrent writes have made it too large even for that, it is stored in parts. So is a session with keys that are
+   * `carried` over from its old ID. The TTL follows from the stored cookie, which another request may have changed.
    * @param {any} entry
    * @param {Map<string, any>} written
    * @param {string[]} removed
+   * @param {string[]} [carried]
    */
-  async function write(entry, written, removed) {
+  async function write(entry, written, removed, carried = []) {
     const there = entry.value
     const [whole, lean] = [changed(there, written, removed), changed(there, written, removed, 0)]
     const life = lifeOf(whole.keys.cookie?.[1])
     if (life <= 0) return markEnded(entry)
     const records = (Object.keys(whole.keys).length > Object.keys(lean.keys).length ? [whole, lean] : [whole])
       .map(one => ({ life, ...one, ...life < EXACT_BELOW_MS && { until: Date.now() + life } }))
-    const forms = [...records, ...records.map(compressed)]
-    for (const form of forms) {
+    let rejection
+    for (const form of [...records, ...records.map(compressed)]) {
       entry.value = form
       try {
         return await table.save(entry, { ttl: secondsOf(life * SPARE) })
       } catch (why) {
         entry.value = there
-        if (!(why instanceof Rejected && why.code === CODES.INVALID_REQUEST)) throw why
-        if (form === forms.at(-1) && (entry.siblings.length < 2 || growsTooLarge(there, form))) throw why
+        if (!isInvalid(why)) throw why
+        rejection = why
       }
     }
-    await saveInParts(table, entry, records[0], secondsOf(life * SPARE))
+    const isMerged = entry.siblings.length > 1 || entry.siblings[0]?.parts // If read() has just saved the entry, it holds only the head.
+    const mayDivide = carried.length > 0 || (isMerged && !growsTooLarge(there, records[0]))
+    const division = mayDivide && divided(entry, records[0], carried)
+    if (!division) throw rejection
+    await saveInParts(table, entry, division, secondsOf(life * SPARE))
+    entry.value = records[0]
   }
 
   /** @param {any} entry @param {string} [next] the session's new ID */
@@ -182,8 +198,9 @@ function sessionStore(session, options = {}) {
    * @param {string} id
    * @param {any} data
    * @param {boolean} withKeys
+   * @param {string[]} [carried] the keys that were copied from the session's old ID
    */
-  async function save(id, data, withKeys) {
+  async function save(id, data, withKeys, carried) {
     const was = loaded.get(data)
     const now = snapshot(data)
     const differs = withKeys ? [...now.parts].filter(([key, value]) => was?.parts.get(key) !== value) : []
@@ -204,7 +221,7 @@ function sessionStore(session, options = {}) {
     const written = new Map(differs.filter(([key]) => !was?.parts.has(key) || Object.hasOwn(current, key)).map(([key, value]) => [key, JSON.parse(value)]))
     if (newCookie && now.cookie) written.set('cookie', now.cookie)
     const lifeBefore = entry.value?.life
-    await write(entry, written, missing(was?.parts.keys() ?? Object.keys(current)))
+    await write(entry, written, missing(was?.parts.keys() ?? Object.keys(current)), carried)
     if (!isLive(entry)) return
     if (withKeys || was) loaded.set(data, { ...now, ...was && !withKeys && { parts: was.parts }, until: untilOf(entry), life: entry.value.life })
     // The TTL has changed, so read again to merge any concurrent sibling that still has the old TTL. A failure here is harmless.
@@ -218,7 +235,7 @@ function sessionStore(session, options = {}) {
    */
   async function successorOf(id) {
     for (let reads = 0; reads < SUCCESSOR_READS; ++reads) {
-      const entry = await table.get(id)
+      const entry = await readWhole(id)
       if (isLive(entry)) return snapshot(valuesOf(entry.value)).parts
       if (!entry.exists) await new Promise(resolve => setTimeout(resolve, SUCCESSOR_PAUSE_MS))
       else if (entry.value.next) id = entry.value.next
@@ -233,12 +250,13 @@ function sessionStore(session, options = {}) {
     if (!predecessor) return save(id, data, true)
     await predecessor.passOn(data, successorOf)
     predecessors.delete(data)
+    const carried = predecessor.carriedKeysOf(data)
     try {
-      await save(id, data, true)
+      await save(id, data, true, carried)
     } catch (why) {
       // The old session has already ended. If the new session is too large, save at least the keys that were copied from the old session.
-      const kept = why instanceof Rejected && predecessor.storedPartOf(data)
-      if (kept) await save(id, kept, true).catch(unlessOurs)
+      const kept = Object.fromEntries(['cookie', ...carried].map(key => [key, data[key]]))
+      if (carried.length && (why instanceof Rejected || isInvalid(why))) await save(id, kept, true, carried).catch(unlessOurs)
       throw why
     }
   }
@@ -252,7 +270,7 @@ function sessionStore(session, options = {}) {
   async function retire(id, data, next) {
     const was = loaded.get(data)
     const predecessor = was && new Predecessor(data, was.parts)
-    const entry = await table.get(id)
+    const entry = await readWhole(id)
     if (predecessor && isLive(entry)) predecessor.stored = snapshot(valuesOf(entry.value)).parts
     else if (predecessor) predecessor.next = entry.value?.next
     await (was ? end(entry, next) : markEnded(entry, next)) // A session that was not loaded has usually never been saved.
@@ -261,7 +279,10 @@ function sessionStore(session, options = {}) {
 
   /** Yields the live Express sessions. It skips the sessions of other frameworks in the table, which store no cookie. */
   async function * sessions() {
-    for await (const entry of table.scan()) if (isLive(entry) && entry.value.keys.cookie) yield entry
+    for await (const found of table.scan()) {
+      const entry = await waitForParts(table, found)
+      if (isLive(entry) && entry.value.keys.cookie) yield entry
+    }
   }
 
   async function all() {

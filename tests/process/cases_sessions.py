@@ -6,6 +6,7 @@ import importlib.util
 import json
 import os
 import re
+import secrets
 import shutil
 import sys
 import time
@@ -200,6 +201,11 @@ store.load(process.argv[1], (why, session) => {
   session.save()
 })
 """, "--"]
+
+    def test_a_login_that_exceeds_the_size_limit_keeps_the_copy_of_an_oversized_session(self):
+        ann, values = self.merged_beyond_the_limit()
+        self.request(ann, login="copy", add="large", value=secrets.token_urlsafe(20_000))
+        self.assertEqual(self.request(ann), values)
 
     def test_a_session_whose_cookie_has_no_expiry_is_stored_for_about_a_day(self):
         ann = self.visitor(add="name", expires="false")

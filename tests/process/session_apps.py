@@ -5,6 +5,8 @@ A browser is a dict with its cookie. `request` returns the session as the applic
     wait      is called once the session is loaded     add, value   sets a key
     login     gives the session a new ID               remove       removes a key
     life      sets its lifetime in seconds             end          logs out
+
+Express keeps the session's keys at a login only with login="copy".
 """
 
 import asyncio
@@ -40,7 +42,9 @@ app.use(session({ store, secret: 'of this test', cookie: { maxAge: 3_600_000 }, 
 app.get('/', async (req, res) => {
   const { add, value, remove, end, hold, login, life, expires } = req.query
   if (hold) await new Promise(resolve => held.set(hold, resolve))
+  const old = req.session
   if (login) await new Promise(resolve => req.session.regenerate(resolve))
+  if (login === 'copy') Object.assign(req.session, old)
   if (life) req.session.cookie.maxAge = life * 1000
   if (expires) req.session.cookie.expires = JSON.parse(expires) && new Date(Number(expires))
   if (add) req.session[add] = value ?? 'x'

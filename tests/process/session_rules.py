@@ -18,17 +18,40 @@ from session_apps import MODULES, PYTHON
 RELEASE = "bcba4cb4"  # The last release that stores sessions uncompressed, and with an unlimited list of their removed keys.
 
 
-class Framework:
-    """Tests for every framework. `request` returns the session as a dict, after the application has set the key `add`."""
-
-    @classmethod
-    def setUpClass(cls):
-        cls.start(cls.cluster.daemons[0].endpoint)
+class Visitors:
+    """Prepares sessions through an application, and through `table`, which gives direct access to the stored values."""
 
     def visitor(self, **first):
         out = self.client()
         self.request(out, **first)
         return out
+
+    def stored(self, client):
+        return self.table.get(self.name_of(client))
+
+    def merged_beyond_the_limit(self, copies=1):
+        """Returns a visitor and the session that three simultaneous requests have left, each with as many siblings as `copies`."""
+        ann = self.visitor(add="user")
+        before, values, written = self.stored(ann), {"user": "x"}, []
+        for name in "abc":
+            values[name] = secrets.token_urlsafe(6000)
+            self.request(ann, add=name, value=values[name])
+            written.append(self.stored(ann).value)
+            self.table.put(before.key, before.value, ttl=4500)
+        for data in written * copies:
+            entry = copy.copy(before)
+            entry.value = data
+            self.table.save(entry)
+        self.assertEqual(self.request(ann), values)
+        return ann, values
+
+
+class Framework(Visitors):
+    """Tests for every framework. `request` returns the session as a dict, after the application has set the key `add`."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.start(cls.cluster.daemons[0].endpoint)
 
     def test_requests_that_run_concurrently_lose_no_change(self):
         ann = self.visitor(add="name")
@@ -92,22 +115,6 @@ class Framework:
         self.assertEqual(self.request(ann, add="cart"), {"tokens": tokens, "cart": "x"})
         self.assertEqual(self.request(ann), {"tokens": tokens, "cart": "x"})
 
-    def merged_beyond_the_limit(self, copies=1):
-        """Returns a visitor and the session that three simultaneous requests have left, each with as many siblings as `copies`."""
-        ann = self.visitor(add="user")
-        before, values, written = self.stored(ann), {"user": "x"}, []
-        for name in "abc":
-            values[name] = secrets.token_urlsafe(6000)
-            self.request(ann, add=name, value=values[name])
-            written.append(self.stored(ann).value)
-            self.table.put(before.key, before.value, ttl=4500)
-        for data in written * copies:
-            entry = copy.copy(before)
-            entry.value = data
-            self.table.save(entry)
-        self.assertEqual(self.request(ann), values)
-        return ann, values
-
     def test_a_session_that_has_merged_beyond_the_size_limit_accepts_changes_and_both_kinds_of_logout(self):
         ann, values = self.merged_beyond_the_limit()
         for value in "0123456789":
@@ -129,6 +136,25 @@ class Framework:
         self.request(ann, remove="user")
         self.assertEqual(self.request(ann), {name: values[name] for name in "abc"})
         self.assertLessEqual(len(self.stored(ann).siblings), 5)
+
+    def test_a_login_keeps_a_session_that_has_merged_beyond_the_size_limit(self):
+        ann, values = self.merged_beyond_the_limit()
+        self.request(ann, login="copy", add="name")
+        self.assertEqual(self.request(ann), {**values, "name": "x"})
+
+    def test_a_login_that_is_sent_twice_keeps_a_session_that_has_merged_beyond_the_size_limit(self):
+        ann, values = self.merged_beyond_the_limit()
+        other = self.client(ann)
+        self.request(ann, login="copy", add="name", wait=lambda: self.request(other, login="copy", add="name"))
+        self.assertEqual([self.request(ann), self.request(other)], [{**values, "name": "x"}] * 2)
+
+    def test_a_value_that_can_never_fit_adds_no_sibling_to_an_oversized_session(self):
+        import ashlar
+        ann, values = self.merged_beyond_the_limit()
+        before = self.stored(ann)
+        with contextlib.suppress(ashlar.Rejected):
+            self.request(ann, add="large", value=secrets.token_urlsafe(20_000))
+        self.assertEqual((self.stored(ann).written, self.request(ann)), (before.written, values))
 
     def test_an_unreadable_value_is_treated_as_an_empty_session(self):
         ann = self.visitor(add="name")
@@ -209,9 +235,6 @@ class Framework:
         sys.path.append(PYTHON)
         import ashlar
         return ashlar.connect(self.cluster.daemons[0].endpoint, timeout=30).table("sessions", merge=max)
-
-    def stored(self, client):
-        return self.table.get(self.name_of(client))
 
     def life_of(self, client):
         """Returns the seconds that the longest-lived sibling has left, rounded to a minute."""

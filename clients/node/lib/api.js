@@ -39,7 +39,7 @@ module.exports = Object.freeze({
   GetRequest: Object.freeze({ table: 1, key: 2, options: 3, without_values: 4, touch_s: 5, touch_ms: 6 }),
   GetResponse: Object.freeze({ values: 2, context: 3, achieved: 4, latest_wins: 5, serial: 6 }),
   HelloRequest: Object.freeze({ client: 1, api_version: 2 }),
-  HelloResponse: Object.freeze({ api_version: 2, node: 5, epoch: 6, batch_max: 8, frame_bytes_max: 11 }),
+  HelloResponse: Object.freeze({ api_version: 2, node: 5, epoch: 6, entry_bytes_max: 7, batch_max: 8, frame_bytes_max: 11 }),
   IncrementRequest: Object.freeze({ key: 2, amount: 3, min: 4, max: 5, ttl_s: 6, options: 8, ttl_ms: 9 }),
   IncrementResponse: Object.freeze({ outcome: 2, value: 3, achieved: 4, expires_in_ms: 5 }),
   MultiGetItem: Object.freeze({ status: 1, values: 3, context: 4, achieved: 5, error_code: 6, detail: 7, retry_after_ms: 9 }),

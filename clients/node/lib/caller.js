@@ -220,6 +220,7 @@ class Caller {
         const hello = /** @type {Fields} */ (connection.hello)
         node.handshakeMs = Math.min(node.handshakeMs, connection.handshakeMs)
         node.apiVersion = hello[api.HelloResponse.api_version]
+        node.entryLimit = hello[api.HelloResponse.entry_bytes_max]
         const seen = hello[api.HelloResponse.epoch]
         if (!seen) throw new Lost(connection.close('the node has not joined a cluster yet'), false)
         if (dedicated) node.greeted()
@@ -394,6 +395,11 @@ class Caller {
    */
   hasNodeBefore(apiVersion) {
     return this.ring.all.some(one => (this.#nodes.get(one)?.apiVersion ?? apiVersion) < apiVersion)
+  }
+
+  /** The lowest limits.entry_bytes that a node has reported. */
+  get entryLimit() {
+    return Math.min(...[...this.#nodes.values()].map(node => node.entryLimit))
   }
 
   /** Whether a node has failed and not responded since. */

@@ -378,6 +378,11 @@ class MemoryCaller extends Caller {
     places.set(address, this.#place)
   }
 
+  /** @override */
+  get entryLimit() {
+    return this.#place.entryBytes
+  }
+
   /**
    * @override
    * @template T

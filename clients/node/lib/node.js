@@ -19,6 +19,8 @@ const OPENING_MS = 2000 // the time allowed for opening a connection, however sh
 class Node {
   /** The API version that the node reported in its last `hello`, or Infinity if it has not responded yet. */
   apiVersion = Infinity
+  /** The limits.entry_bytes that the node reported in its last `hello`. */
+  entryLimit = Infinity
   /** The shortest time that it has taken to open a connection to the node, which indicates its distance. */
   handshakeMs = Infinity
   /** @type {import('./heartbeat.js').Heartbeat | undefined} */

@@ -86,12 +86,11 @@ class Predecessor {
   }
 
   /**
-   * Returns the keys of the new session that have the same values as under the old ID, or undefined if there are none.
+   * Returns the keys of the new session that have the same values as under the old ID.
    * @param {any} data
    */
-  storedPartOf(data) {
-    const same = [...snapshot(data).parts].filter(([key, json]) => json === (this.stored ?? this.#loaded).get(key))
-    return same.length ? Object.fromEntries([['cookie', data.cookie], ...same.map(([key]) => [key, data[key]])]) : undefined
+  carriedKeysOf(data) {
+    return [...snapshot(data).parts].filter(([key, json]) => json === (this.stored ?? this.#loaded).get(key)).map(([key]) => key)
   }
 }
 

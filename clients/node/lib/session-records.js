@@ -14,6 +14,9 @@ const system = require('./system.js')
  * @property {true} [ended] set in the marker of a session that has ended
  * @property {string} [next] the new ID that `regenerate` gave the session
  * @property {number} [floor]
+ * @property {string} [part] the name of this part of a divided session (see session-parts.js)
+ * @property {string[]} [parts] in the head of a divided session, which has the changes of the save, the names of its parts
+ * @property {boolean} [first] whether the head was written before its parts
  * @property {number} [until] when it expires, if its lifetime is too short for a TTL in whole seconds
  */
 

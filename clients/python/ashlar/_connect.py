@@ -93,4 +93,5 @@ def core(nodes: Nodes, timeout: float, datacentre: str, on_call: Optional[Callab
     out = Core([ADDRESS] if place else addresses_of(nodes), timeout, datacentre, on_call, trace, addresses)
     if place:
         out.answer, out.mapped = place.answer, True
+        out.entry_limits[ADDRESS] = place.entry_bytes
     return out

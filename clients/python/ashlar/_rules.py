@@ -172,6 +172,7 @@ class Core(Nodes):
         # For each table that this client may not read, the time until which writes skip the read of the causal context.
         self.unread: Dict[str, float] = {}
         self.api_versions: Dict[str, int] = {}  # the API version that each node reported in its last `hello`
+        self.entry_limits: Dict[str, int] = {}  # the limits.entry_bytes that each node reported in its last `hello`
         self.polls_until = 0.0  # after a node has rejected wait_for_write as unsupported, watches and lock waiters poll until this time
         self.contention, self.lock_waiters = Contention(clock), Contention(clock)
         self.hooks_quiet_until: Dict[str, float] = {}
@@ -204,6 +205,7 @@ class Core(Nodes):
         if not good.get(api.HELLO_RESPONSE_EPOCH):
             raise Lost("the node has not joined a cluster yet", False)
         self.api_versions[node] = good.get(api.HELLO_RESPONSE_API_VERSION, 0)
+        self.entry_limits[node] = good.get(api.HELLO_RESPONSE_ENTRY_BYTES_MAX, 0)
         self.batch_max = good.get(api.HELLO_RESPONSE_BATCH_MAX) or self.batch_max
         self.frame_max = good.get(api.HELLO_RESPONSE_FRAME_BYTES_MAX) or self.frame_max
         self.first = self.first or good.get(api.HELLO_RESPONSE_NODE, b"")

@@ -57,7 +57,7 @@ class Request:
         old session had already ended and there is nothing to store."""
         sessions = self.sessions
         old = yield from sessions.read(self.name)
-        record, has_siblings = old.value or {}, len(old._versions) > 1
+        record = old.value or {}
         yield from sessions.mark_missing_as_ended(old)
         if is_session(record):
             inherited = current = values_of(record)
@@ -71,7 +71,7 @@ class Request:
             return None
         entry = yield from sessions.read(name)
         entry.value = {"life": 0, "keys": {key: [INHERITED, value] for key, value in inherited.items()}}
-        yield from sessions.write(entry, own, (), self.lifetime, may_divide=has_siblings)
+        yield from sessions.write(entry, own, (), self.lifetime, carried=inherited.keys() - own.keys())
         stored = sessions.found(entry) if entry.exists else None
         if is_session(record):
             records = yield from sessions.mark_ended(old, {"next": [name], "emptied": emptied})
@@ -79,7 +79,7 @@ class Request:
             last = {} if is_logged_out else values_of(joined(list(filter(is_session, records))))
             values = {**self.kept_of(last), **sessions.changes(self.was, self.now, last)}
             if stored and sessions.parts(values) != stored.parts:  # Another request wrote, or logged out, during the move.
-                return (yield from sessions.save(name, stored.parts, values, self.lifetime))
+                return (yield from sessions.save(name, stored.parts, values, self.lifetime, carried=values))
         return stored
 
     def left_after(self, marker: Record) -> Steps[Tuple[Values, Values]]:

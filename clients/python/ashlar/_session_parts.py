@@ -1,14 +1,22 @@
 """Stores a session that concurrent writes have taken beyond `limits.entry_bytes`. That limit applies to each sibling, so the session is
-divided into siblings that merge into the whole. `session-parts.js` of the Node.js library does the same."""
+divided into siblings that merge into the whole. `session-parts.js` of the Node.js library does the same.
+
+Each part has its name in "part". The head has the changes of the save, lists those names in "parts", and has "first" if it was written
+before the parts.
+"""
 from __future__ import annotations
 
-from ._calls import Calls, is_crowded
-from ._entry import Entry
+import zlib
+from typing import Collection, List, Optional, Tuple
+
+from ._calls import Calls
+from ._entry import VALUE, Entry
 from ._rules import Steps
-from ._session_records import Compressed, Keys, Record, record_of, values_of
-from .errors import INVALID_REQUEST, Rejected
+from ._session_records import COMPRESSED, Compressed, Keys, Record, record_of, values_of
+from .errors import INVALID_REQUEST, AshlarError
 
 GROWN_MAX = 64 << 10  # the size in characters up to which such a session may keep growing
+POLLS, POLL_PAUSE = 50, 0.1  # how often, and at what interval in seconds, a reader looks for missing parts while nothing is being written
 
 
 def grows_too_large(before: Record, after: Record) -> bool:
@@ -17,31 +25,77 @@ def grows_too_large(before: Record, after: Record) -> bool:
     return sum(new.values()) > max(sum(old.values()), GROWN_MAX) and all(new.get(name, 0) >= size for name, size in old.items())
 
 
-def save_in_parts(calls: Calls[Record], entry: Entry[Record], record: Record) -> Steps[None]:
-    """Adds the keys that `record` shares with the entry's value as further siblings. It then replaces the old siblings with a head that has
-    the changes and the tombstones, so a failure in between changes nothing."""
-    def save(target: Entry[Record], keys: Keys) -> Steps[None]:
+def divided(calls: Calls[Record], entry: Entry[Record], record: Record, carried: Collection[str]) -> Optional[Tuple[Record, List[Record]]]:
+    """Returns the head and the parts of `record`, or None if one of them would not fit. The parts have the keys that are unchanged or
+    `carried`, so that a failed save changes nothing."""
+    def sibling(keys: Keys, **fields: object) -> Record:
         # The floor only guards against a rare race, and is given up because it would remove the keys of the other parts in a merge.
-        data = calls.dump(Compressed(record_of(record["life"], keys, 0, record.get("owner", ""))))
-        yield from calls.write(target, data, record["life"], calls.limits(None, None))
+        return Compressed(record_of(record["life"], keys, 0, record.get("owner", "")), **fields)
 
-    before = (entry.value or {})["keys"]
-    rest = {name: item for name, item in record["keys"].items() if len(item) > 1 and item is before.get(name)}
-    head = {name: item for name, item in record["keys"].items() if name not in rest}
-    groups, context = [list(rest)] if rest else [], b""
+    def fits(one: Record) -> bool:
+        return len(entry.key_bytes) + len(calls.dump(one)) <= min(calls.core.entry_limits.values(), default=0)
+
+    before = (entry.value or {}).get("keys", {})
+    rest = {name: item for name, item in record["keys"].items() if len(item) > 1 and (item is before.get(name) or name in carried)}
+    groups, parts = [sorted(rest, key=str)] if rest else [], []
     while groups:
         names = groups.pop()
-        try:
-            yield from save(Entry(calls, entry.key_bytes, [], context), {name: rest[name] for name in names})
-        except Rejected as why:
-            if is_crowded(why) and not context:  # The key accepts only writes with a causal context, so the remaining parts follow the head.
-                context = entry._context
-                yield from save(entry, head)
-                groups.append(names)
-            elif why.code == INVALID_REQUEST and len(names) > 1:
-                groups += [names[::2], names[1::2]]
-            else:
-                raise
-    if not context:
-        yield from save(entry, head)
-    entry.value = record
+        stamps = repr([(name, rest[name][0]) for name in names])  # Concurrent saves give equal parts the same name.
+        part = sibling({name: rest[name] for name in names}, part=f"{zlib.crc32(stamps.encode()):x}")
+        if fits(part):
+            parts.append(part)
+        elif len(names) > 1:
+            groups += [names[::2], names[1::2]]
+        else:
+            return None
+    head = sibling({name: item for name, item in record["keys"].items() if name not in rest}, parts=[one["part"] for one in parts])
+    return (head, parts) if all(fits(Compressed(head, first=first)) for first in (False, True)) else None
+
+
+def save_in_parts(calls: Calls[Record], entry: Entry[Record], head: Record, parts: List[Record]) -> Steps[None]:
+    """Adds the parts as further siblings, and then replaces the old siblings with the head. The head goes first if there is nothing to
+    replace, or if the key has so many siblings that it accepts only writes with a causal context."""
+    def save(target: Entry[Record], record: Record) -> Steps[None]:
+        yield from calls.write(target, calls.dump(record), head["life"], calls.limits(None, None))
+
+    def save_parts(context: bytes) -> Steps[None]:
+        for part in parts:
+            yield from save(Entry(calls, entry.key_bytes, [], context), part)
+
+    context, first = entry._context, not entry.exists
+    try:
+        if not first:
+            yield from save_parts(b"")
+    except AshlarError as why:
+        first = why.code == INVALID_REQUEST and " siblings" in str(why)
+        if not first:
+            raise
+    yield from save(entry, Compressed(head, first=first))
+    if first:
+        yield from save_parts(context)
+
+
+def lacks_parts(entry: Entry[Record]) -> bool:
+    """Whether the siblings are only a fragment of a session. A head that was written last may outlive its parts, because a concurrent save
+    can replace them, but that save then leaves a whole session beside it."""
+    if not any(one[VALUE].startswith(COMPRESSED) for one in entry._versions) or (entry.value or {}).get("ended"):
+        return False
+    siblings = entry.siblings
+    present = {one.get("part") for one in siblings}
+    heads = [one for one in siblings if "part" not in one]
+    lacking = [one for one in heads if not present.issuperset(one.get("parts", ()))]
+    return len(lacking) == len(heads) or any(one.get("first") for one in lacking)
+
+
+def wait_for_parts(calls: Calls[Record], entry: Entry[Record]) -> Steps[Entry[Record]]:
+    """Reads the entry again until its session is whole. If the missing parts do not arrive, their save has failed, and the session ends."""
+    polls = 0
+    while lacks_parts(entry):
+        if polls == POLLS:
+            entry.value = {"life": (entry.value or {})["life"], "ended": True}
+            yield from calls.save(entry, None, None, None)
+            break
+        yield POLL_PAUSE
+        written, entry = entry.written, (yield from calls.get(entry.key, None, None, None))
+        polls = polls + 1 if entry.written == written else 0
+    return entry

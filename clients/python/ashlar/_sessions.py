@@ -14,9 +14,9 @@ from ._calls import SPARE, Calls, is_write_refused
 from ._entry import Entry
 from ._rules import Steps
 from ._session_owner import Owner, mark_in
-from ._session_parts import grows_too_large, save_in_parts
+from ._session_parts import divided, grows_too_large, save_in_parts, wait_for_parts
 from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, values_of
-from .errors import INVALID_REQUEST, NO_SPACE, AshlarError, Rejected
+from .errors import INVALID_REQUEST, NO_SPACE, AshlarError
 
 Values = Dict[str, Any]
 MARGIN = 120    # seconds by which an end marker outlives its session, so that it outlasts the write of a request in progress
@@ -75,7 +75,7 @@ class Sessions:
         return Found(values, self.parts(values), entry.expires.timestamp() if entry.expires else float("inf"), record.get("life", 0))
 
     def read(self, name: str, touch: Optional[float] = None) -> Steps[Entry[Record]]:
-        entry = yield from self.calls.get(name, touch, None, None)
+        entry = yield from wait_for_parts(self.calls, (yield from self.calls.get(name, touch, None, None)))
         yield from self.merge_marker_siblings(entry)
         return entry
 
@@ -120,9 +120,10 @@ class Sessions:
             return ""
         return max((str(one.get("owner", "")) for one in entry.siblings), default="")
 
-    def write(self, entry: Entry[Record], written: Values, removed: Collection[str], lifetime: Lifetime, may_divide: bool = False) -> Steps[None]:
+    def write(self, entry: Entry[Record], written: Values, removed: Collection[str], lifetime: Lifetime, carried: Collection[str] = ()) -> Steps[None]:
         """Stores the changes. If the nodes reject the record as too large, it is tried without the tombstones of removed keys, and then
-        compressed. If concurrent writes have made it too large even for that, or if `may_divide` is set, it is stored in parts."""
+        compressed. If concurrent writes have made it too large even for that, it is stored in parts. So is a session with keys that
+        are `carried` over from its old ID."""
         there = entry.value or {"life": 0, "keys": {}}
         records = [changed(there, written, removed, self.owner.mark(entry.key), room) for room in (TOMBSTONE_BYTES, 0)]
         life = lifetime(values_of(records[0]))
@@ -136,14 +137,19 @@ class Sessions:
             entry.value = form
             try:
                 return (yield from self.calls.save(entry, life.ttl, None, None))
-            except Rejected as why:
-                entry.value = there
-                if why.code != INVALID_REQUEST or form is forms[-1] and not may_divide and (len(entry._versions) < 2 or grows_too_large(there, form)):
+            except AshlarError as why:  # After a lost response, the rejection of the retry arrives as OutcomeUnknown.
+                entry.value, rejection = there, why
+                if why.code != INVALID_REQUEST:
                     raise
-        yield from save_in_parts(self.calls, entry, forms[0])
+        may_divide = carried or len(entry._versions) > 1 and not grows_too_large(there, forms[0])
+        division = divided(self.calls, entry, forms[0], carried) if may_divide else None
+        if not division:
+            raise rejection
+        yield from save_in_parts(self.calls, entry, *division)
+        entry.value = forms[0]
 
     def save(self, name: str, was: Optional[Values], now: Mapping[str, Any], lifetime: Lifetime, new: bool = False,
-             entry: Optional[Entry[Record]] = None) -> Steps[Optional[Found]]:
+             entry: Optional[Entry[Record]] = None, carried: Collection[str] = ()) -> Steps[Optional[Found]]:
         """Writes the differences between `now` and `was`, the snapshot that the request has loaded. If `was` is None, all keys are
         replaced. Passing an `entry` that was just read saves a read. Returns None if the session has ended in the meantime, or if `new` is
         set and the session exists already."""
@@ -153,7 +159,8 @@ class Sessions:
         if entry.exists if new else not is_session(entry.value):
             return None
         current = values_of(there)
-        yield from self.write(entry, self.changes(was or {}, now, current), [key for key in (current if was is None else was) if key not in now], lifetime)
+        removed = [key for key in (current if was is None else was) if key not in now]
+        yield from self.write(entry, self.changes(was or {}, now, current), removed, lifetime, carried)
         stored = self.found(entry) or Found({}, {}, 0, 0)
         if not new and stored.given != there.get("life"):
             # The TTL has changed, so a concurrent write may have left a sibling with the old TTL. load() merges such siblings. The write
