@@ -22,6 +22,13 @@ def before_the_marker(work):
 class KeptAtLogin:
     """Cases for frameworks in which a session keeps its keys when it gets a new ID."""
 
+    def test_a_large_write_during_a_large_login_is_kept(self):
+        ann, values = self.visitor(add="user"), {name: secrets.token_urlsafe(6000) for name in ("token", "cart")}
+        other = self.client(ann)
+        with before_the_marker(lambda: self.request(other, add="cart", value=values["cart"])):
+            self.request(ann, login=True, add="token", value=values["token"])
+        self.assertEqual(self.request(ann), {**values, "user": "x"})
+
     def test_a_login_keeps_what_other_requests_have_changed_meanwhile(self):
         ann = self.visitor(add="name")
         self.request(ann, add="message")
@@ -129,13 +136,6 @@ class OwnCookie:
         ann = self.visitor(add="user")
         self.request(self.client(ann), remove="user", wait=lambda: self.request(ann, login=True, add="cart"))
         self.assertEqual(self.request(ann), {"cart": "x"})
-
-    def test_a_large_write_during_a_large_login_is_kept(self):
-        ann, values = self.visitor(add="user"), {name: secrets.token_urlsafe(6000) for name in ("token", "cart")}
-        other = self.client(ann)
-        with before_the_marker(lambda: self.request(other, add="cart", value=values["cart"])):
-            self.request(ann, login=True, add="token", value=values["token"])
-        self.assertEqual(self.request(ann), {**values, "user": "x"})
 
     def test_a_login_that_cannot_be_stored_leaves_the_old_session_intact(self):
         import ashlar

@@ -44,6 +44,7 @@ class SessionStore(SessionBase):  # type: ignore
         self._found: Optional[Found] = None  # None if nothing was loaded; a save then replaces all keys
         self._missing: Optional[str] = None  # the ID under which no session was found, which a logout must still end
         self._loaded_at = time.monotonic()
+        self._is_moved = False  # whether cycle_key() has carried the loaded keys over to a new ID
         self._recent: Optional[Tuple[float, Entry[Record]]] = None
 
     def _opened(self) -> Tuple[Run, Sessions]:
@@ -110,7 +111,8 @@ class SessionStore(SessionBase):  # type: ignore
             return
         else:
             entry = recent[1] if recent and time.monotonic() - recent[0] < FRESH and recent[1].key == self.session_key else None
-            stored = run(sessions.save(self.session_key, found.parts if found else None, now, self._lifetime, must_create, entry))
+            carried = [key for key, part in found.parts.items() if parts.get(key) == part] if found and self._is_moved else []
+            stored = run(sessions.save(self.session_key, found.parts if found else None, now, self._lifetime, must_create, entry, carried))
         if not stored:
             raise CreateError if must_create else UpdateError
         self._found = stored._replace(parts=parts)
@@ -133,7 +135,7 @@ class SessionStore(SessionBase):  # type: ignore
         moved = {key: values[key] if parts.get(key) == stored.parts[key] else value for key, value in stored.values.items()}
         values.clear()
         values.update(moved)
-        self._session_key, self._found, self.modified = name, stored, True
+        self._session_key, self._found, self.modified, self._is_moved = name, stored, True, True
 
     async def acycle_key(self) -> None:
         await sync_to_async(self.cycle_key)()
