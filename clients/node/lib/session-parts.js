@@ -11,8 +11,10 @@ const system = require('./system.js')
 
 /** The size in characters up to which such a session may keep growing. */
 const GROWN_MAX = 64 << 10
+/** The room that a head needs for `written`. */
+const COUNT_BYTES = 24
 /** How often, and at what interval, a reader looks for missing parts while nothing is being written. */
-const [POLLS, POLL_PAUSE_MS] = [50, 100]
+const [POLLS, POLL_PAUSE_MS] = [20, 250]
 
 /**
  * Whether a change enlarges a session beyond GROWN_MAX. One that removes or shortens a key never counts, as it may be a logout.
@@ -36,7 +38,7 @@ function divided(entry, record, carried) {
   const { kind, key } = inside(entry)
   // The floor only guards against a rare race, and is given up because it would remove the keys of the other parts in a merge.
   const sibling = (/** @type {Keys} */ keys, /** @type {object} */ fields) => compressed({ ...record, floor: undefined, keys: Object.fromEntries(keys), ...fields })
-  const fits = (/** @type {SessionRecord} */ one) => key.length + codec.encode(one).length <= kind.store.entryLimit
+  const fits = (/** @type {SessionRecord} */ one, spare = 0) => key.length + codec.encode(one).length + spare <= kind.store.entryLimit
 
   const all = Object.entries(record.keys ?? {}).sort(([a], [b]) => a < b ? -1 : 1)
   const rest = new Set(all.filter(([name, item]) => name !== 'cookie' && item.length > 1 && (item === entry.value?.keys?.[name] || carried.includes(name))))
@@ -50,12 +52,12 @@ function divided(entry, record, carried) {
     else return undefined
   }
   const head = sibling(all.filter(one => !rest.has(one)), { parts: parts.map(one => one.part) })
-  return [false, true].every(first => fits(compressed({ ...head, first }))) ? { head, parts } : undefined
+  return fits(head, COUNT_BYTES) ? { head, parts } : undefined
 }
 
 /**
- * Adds the parts as further siblings, and then replaces the old siblings with the head. The head goes first if there is nothing to replace,
- * or if the key has so many siblings that it accepts only writes with a causal context.
+ * Adds the parts as further siblings, and then replaces the old siblings with the head. The remaining parts follow the head if there is
+ * nothing to replace, or once the key has so many siblings that it accepts only writes with a causal context.
  * @param {any} table
  * @param {Entry} entry
  * @param {{ head: SessionRecord, parts: SessionRecord[] }} division
@@ -71,24 +73,21 @@ async function saveInParts(table, entry, { head, parts }, ttl) {
     await table.save(target, { ttl }).finally(() => { target.value = before })
   }
 
-  /** @param {Buffer} context */
-  async function saveParts(context) {
-    for (const part of parts) await save(new Entry(kind, key, [], context), part)
-  }
-
-  let first = !entry.exists
+  let written = 0
   try {
-    if (!first) await saveParts(Buffer.alloc(0))
+    for (const part of entry.exists ? parts : []) {
+      await save(new Entry(kind, key, [], Buffer.alloc(0)), part)
+      ++written
+    }
   } catch (why) {
-    first = why instanceof AshlarError && isCrowded(why.code, why.message)
-    if (!first) throw why
+    if (!(why instanceof AshlarError && isCrowded(why.code, why.message))) throw why
   }
-  await save(entry, compressed({ ...head, first }))
-  if (first) await saveParts(context)
+  await save(entry, compressed({ ...head, written }))
+  for (const part of parts.slice(written)) await save(new Entry(kind, key, [], context), part)
 }
 
 /**
- * Whether the siblings are only a fragment of a session. A head that was written last may outlive its parts, because a concurrent save can
+ * Whether the siblings are only a fragment of a session. A head may outlive the parts that preceded it, because a concurrent save can
  * replace them, but that save then leaves a whole session beside it.
  * @param {Entry} entry
  */
@@ -98,8 +97,8 @@ function lacksParts(entry) {
   if (!siblings.some(one => one.part || one.parts) || entry.value.ended) return false
   const present = new Set(siblings.map(one => one.part))
   const heads = siblings.filter(one => !one.part)
-  const lacking = heads.filter(one => one.parts?.some(name => !present.has(name)))
-  return lacking.length === heads.length || lacking.some(one => one.first)
+  const lacks = (/** @type {string[]} */ names = []) => names.some(name => !present.has(name))
+  return heads.some(one => lacks(one.parts?.slice(one.written))) || heads.every(one => lacks(one.parts))
 }
 
 /**

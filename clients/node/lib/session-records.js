@@ -16,7 +16,7 @@ const system = require('./system.js')
  * @property {number} [floor]
  * @property {string} [part] the name of this part of a divided session (see session-parts.js)
  * @property {string[]} [parts] in the head of a divided session, which has the changes of the save, the names of its parts
- * @property {boolean} [first] whether the head was written before its parts
+ * @property {number} [written] how many of those parts preceded the head
  * @property {number} [until] when it expires, if its lifetime is too short for a TTL in whole seconds
  */
 

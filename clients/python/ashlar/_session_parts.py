@@ -1,8 +1,8 @@
 """Stores a session that concurrent writes have taken beyond `limits.entry_bytes`. That limit applies to each sibling, so the session is
 divided into siblings that merge into the whole. `session-parts.js` of the Node.js library does the same.
 
-Each part has its name in "part". The head has the changes of the save, lists those names in "parts", and has "first" if it was written
-before the parts.
+Each part has its name in "part". The head has the changes of the save, lists those names in "parts", and says in "written" how many of
+the parts preceded it.
 """
 from __future__ import annotations
 
@@ -16,7 +16,8 @@ from ._session_records import COMPRESSED, Compressed, Keys, Record, record_of, v
 from .errors import INVALID_REQUEST, AshlarError
 
 GROWN_MAX = 64 << 10  # the size in characters up to which such a session may keep growing
-POLLS, POLL_PAUSE = 50, 0.1  # how often, and at what interval in seconds, a reader looks for missing parts while nothing is being written
+COUNT_BYTES = 24  # the room that a head needs for "written"
+POLLS, POLL_PAUSE = 20, 0.25  # how often, and at what interval in seconds, a reader looks for missing parts while nothing is being written
 
 
 def grows_too_large(before: Record, after: Record) -> bool:
@@ -32,8 +33,8 @@ def divided(calls: Calls[Record], entry: Entry[Record], record: Record, carried:
         # The floor only guards against a rare race, and is given up because it would remove the keys of the other parts in a merge.
         return Compressed(record_of(record["life"], keys, 0, record.get("owner", "")), **fields)
 
-    def fits(one: Record) -> bool:
-        return len(entry.key_bytes) + len(calls.dump(one)) <= min(calls.core.entry_limits.values(), default=0)
+    def fits(one: Record, spare: int = 0) -> bool:
+        return len(entry.key_bytes) + len(calls.dump(one)) + spare <= min(calls.core.entry_limits.values(), default=0)
 
     before = (entry.value or {}).get("keys", {})
     rest = {name: item for name, item in record["keys"].items() if len(item) > 1 and (item is before.get(name) or name in carried)}
@@ -49,42 +50,38 @@ def divided(calls: Calls[Record], entry: Entry[Record], record: Record, carried:
         else:
             return None
     head = sibling({name: item for name, item in record["keys"].items() if name not in rest}, parts=[one["part"] for one in parts])
-    return (head, parts) if all(fits(Compressed(head, first=first)) for first in (False, True)) else None
+    return (head, parts) if fits(head, COUNT_BYTES) else None
 
 
 def save_in_parts(calls: Calls[Record], entry: Entry[Record], head: Record, parts: List[Record]) -> Steps[None]:
-    """Adds the parts as further siblings, and then replaces the old siblings with the head. The head goes first if there is nothing to
-    replace, or if the key has so many siblings that it accepts only writes with a causal context."""
+    """Adds the parts as further siblings, and then replaces the old siblings with the head. The remaining parts follow the head if there is
+    nothing to replace, or once the key has so many siblings that it accepts only writes with a causal context."""
     def save(target: Entry[Record], record: Record) -> Steps[None]:
         yield from calls.write(target, calls.dump(record), head["life"], calls.limits(None, None))
 
-    def save_parts(context: bytes) -> Steps[None]:
-        for part in parts:
-            yield from save(Entry(calls, entry.key_bytes, [], context), part)
-
-    context, first = entry._context, not entry.exists
+    context, written = entry._context, 0
     try:
-        if not first:
-            yield from save_parts(b"")
+        for part in parts if entry.exists else ():
+            yield from save(Entry(calls, entry.key_bytes, [], b""), part)
+            written += 1
     except AshlarError as why:
-        first = why.code == INVALID_REQUEST and " siblings" in str(why)
-        if not first:
+        if why.code != INVALID_REQUEST or " siblings" not in str(why):
             raise
-    yield from save(entry, Compressed(head, first=first))
-    if first:
-        yield from save_parts(context)
+    yield from save(entry, Compressed(head, written=written))
+    for part in parts[written:]:
+        yield from save(Entry(calls, entry.key_bytes, [], context), part)
 
 
 def lacks_parts(entry: Entry[Record]) -> bool:
-    """Whether the siblings are only a fragment of a session. A head that was written last may outlive its parts, because a concurrent save
+    """Whether the siblings are only a fragment of a session. A head may outlive the parts that preceded it, because a concurrent save
     can replace them, but that save then leaves a whole session beside it."""
     if not any(one[VALUE].startswith(COMPRESSED) for one in entry._versions) or (entry.value or {}).get("ended"):
         return False
     siblings = entry.siblings
     present = {one.get("part") for one in siblings}
     heads = [one for one in siblings if "part" not in one]
-    lacking = [one for one in heads if not present.issuperset(one.get("parts", ()))]
-    return len(lacking) == len(heads) or any(one.get("first") for one in lacking)
+    is_pending = any(not present.issuperset(one.get("parts", [])[one.get("written", 0):]) for one in heads)
+    return is_pending or not any(present.issuperset(one.get("parts", ())) for one in heads)
 
 
 def wait_for_parts(calls: Calls[Record], entry: Entry[Record]) -> Steps[Entry[Record]]:
