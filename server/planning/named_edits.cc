@@ -18,8 +18,8 @@ Error refused_member(const std::string& name) {
 
 }  // namespace
 
-/// The gossip entry alone does not prove this. If a node died before it had gossiped its first epoch, other nodes go on
-/// relaying an entry with epoch 0, and a node that has just restarted takes that entry for a live node.
+/// Whether a node has never been in the ring. Epoch 0 in its gossip entry is not enough: a member that died before it
+/// gossiped its first epoch leaves such an entry, and a node that has just restarted takes it for a live node.
 bool NamedEdits::was_never_member(const wire::RosterEntry& entry) const {
     return entry.epoch.value == 0 && !agreed().has_lost(entry.node);
 }

@@ -62,8 +62,8 @@ std::int64_t seconds_left(std::int64_t expires_us, std::int64_t now_us);
 std::int64_t now_us();
 /// Returns a request ID which tells a serial table that the write is a copy (kit/copy_id.h).
 std::string new_copy_id();
-/// Whether a failed write should be sent again. Besides transient errors, that includes a serial key's report that it
-/// cannot tell whether it has applied the write, which a node's own retry gets if an earlier copy was dated later.
+/// Whether a failed write should be sent again: after a transient error, or if a serial table reports that the outcome
+/// is unknown. That report can follow a change of leader, if the write's ID is older than an earlier copy of the key.
 bool should_resend(std::int32_t error_code, bool may_have_landed);
 
 }  // namespace ashlar::cli::import

@@ -13,8 +13,8 @@ enum class Side : std::uint8_t { source, target };
 /// The largest tolerated skew between the two clusters' clocks. Beyond it, a table with TTLs is not mirrored.
 inline constexpr std::int64_t clock_tolerance_us = 60'000'000;
 
-/// How far ahead of both clusters' clocks a client's clock may be, if a serial table is to recognise that a mirrored
-/// value may reflect the client's request. For this long after a copy, new IDs look like such requests too.
+/// A mirror dates its writes to a serial table this far ahead, so that they also cover the requests of clients whose
+/// clocks are slightly fast. For this long after a copy, the key cannot tell new request IDs from earlier ones.
 inline constexpr std::int64_t client_lead_us = 1'000'000;
 
 /// Whether the failure is transient, so that the same request may succeed later.
