@@ -15,6 +15,10 @@ namespace ashlar::kit {
 inline constexpr View copy_mark = "copied";
 inline constexpr std::size_t copy_mark_offset = 6;
 
+/// A mirror dates its writes to a serial table this far ahead, so that they also cover the requests of clients whose
+/// clocks are slightly fast. For this long after a copy, the key cannot tell new request IDs from earlier ones.
+inline constexpr Duration mirror_lead = seconds(1);
+
 /// Returns the ID for a copy that may reflect requests up to `until`. `ordinary` is a new request ID of 16 bytes, which
 /// provides the random part.
 inline Bytes copy_id(WallTime until, Bytes ordinary) {

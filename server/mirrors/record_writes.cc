@@ -24,17 +24,24 @@ void refuse_record_write(const port::Turn& turn, port::Ticket ticket, Code code,
 }  // namespace
 
 RecordWrites::RecordWrites(const node::Metadata& metadata, request::ClientCalls& calls,
-                           request::SettingChanges& settings)
-    : catalogue_(metadata.catalogue), guard_(metadata.guard), calls_(calls), settings_(settings) {
+                           request::SettingChanges& settings, const PromotionWait& promotions)
+    : catalogue_(metadata.catalogue),
+      guard_(metadata.guard),
+      calls_(calls),
+      settings_(settings),
+      promotions_(promotions) {
     calls_.connect(static_cast<request::MirrorRecordWrites&>(*this));
 }
 
 bool RecordWrites::defers(const port::Turn& turn, const port::Request& request) {
     const port::Table* target = request::target_of_record(catalogue_, request.item.key);
-    if (is_resuming_ || target == nullptr || target->promoted) return false;
-    const bool promotes = request.call == port::Call::remove && target->mirror_target;
+    if (is_resuming_ || target == nullptr) return false;
+    // A removal during a pending promotion waits for it too, because it may be the retry of the removal that began it.
+    const bool promotes =
+        request.call == port::Call::remove &&
+        (target->mirror_target || (target->promoted && promotions_.is_pending(target->id, turn.now.steady)));
     const bool protects = request.call == port::Call::put_if && request.mirroring.protects && !target->mirror_target &&
-                          protects_from_ <= turn.now.steady;
+                          !target->promoted && protects_from_ <= turn.now.steady;
     if (!promotes && !protects) return false;
     if (request.user != nullptr && !guard_.allows(*request.user, kit::right::write, target)) {
         if (promotes)

@@ -12,12 +12,14 @@
 
 #include "node/interfaces.h"
 #include "request/admin/setting_changes.h"
+#include "server/mirrors/promotion_wait.h"
 
 namespace ashlar::server {
 
 class RecordWrites final : public node::Module, private request::MirrorRecordWrites {
 public:
-    RecordWrites(const node::Metadata& metadata, request::ClientCalls& calls, request::SettingChanges& settings);
+    RecordWrites(const node::Metadata& metadata, request::ClientCalls& calls, request::SettingChanges& settings,
+                 const PromotionWait& promotions);
 
     void pump(const port::Turn& turn) override;
     Instant due() const override { return ready_.empty() ? port::never : Instant{0}; }
@@ -41,6 +43,7 @@ private:
     const access::Guard& guard_;
     request::ClientCalls& calls_;
     request::SettingChanges& settings_;
+    const PromotionWait& promotions_;
     std::map<Change, std::vector<Held>> held_;
     std::vector<Held> ready_;
     /// After a failure to make a table a mirror target, no further attempt is made until this time.

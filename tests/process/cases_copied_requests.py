@@ -99,8 +99,16 @@ class Copies(unittest.TestCase):
         ok(self.west.cli, "table", "alter", TABLE, "--read-only")
         self.mirror(self.east, self.west, "--check")
 
-    def test_new_writes_work_after_a_promotion_that_cannot_reach_the_client_port(self):
-        self.increment(self.east, "hits")
-        self.mirror(self.east, self.west)
-        ok(self.west.cli, "table", "promote", TABLE, "-e", "127.0.0.1:%d" % closed_port())
-        self.assertEqual(self.increment(self.west, "hits"), 2)
+    def test_new_writes_work_after_every_kind_of_promotion(self):
+        promotions = (("table", "promote", TABLE, "-e", "127.0.0.1:%d" % closed_port()),
+                      ("table", "alter", TABLE, "--promoted"),
+                      ("remove", TABLE + "/", "--prefix", "--yes", "-t", "ashlar-mirrors"))
+        for promotion in promotions:
+            with self.subTest(promotion=promotion[:2]):
+                mirrored = self.write(self.east, "increment", "hits")
+                count = int(self.east.api.ok(TABLE, "get", key="hits")["value"])
+                self.mirror(self.east, self.west)
+                ok(self.west.cli, *promotion)
+                self.assertEqual(self.increment(self.west, "hits"), count + 1)
+                self.assert_unknown(self.west, mirrored)
+                ok(self.west.cli, "table", "demote", TABLE)

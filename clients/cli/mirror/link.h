@@ -13,10 +13,6 @@ enum class Side : std::uint8_t { source, target };
 /// The largest tolerated skew between the two clusters' clocks. Beyond it, a table with TTLs is not mirrored.
 inline constexpr std::int64_t clock_tolerance_us = 60'000'000;
 
-/// A mirror dates its writes to a serial table this far ahead, so that they also cover the requests of clients whose
-/// clocks are slightly fast. For this long after a copy, the key cannot tell new request IDs from earlier ones.
-inline constexpr std::int64_t client_lead_us = 1'000'000;
-
 /// Whether the failure is transient, so that the same request may succeed later.
 bool may_pass(const Failure& failure);
 /// Prefixes the failure's message with the side that it came from.

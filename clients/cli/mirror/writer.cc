@@ -26,7 +26,7 @@ std::string copy_id_for(Link& link, Side side) {
     const std::int64_t own_us = link.clock_at(side, now);
     const std::int64_t later_us = std::max(link.clock_at(Side::source, now), link.clock_at(Side::target, now));
     // What --copy-back writes to the source is not recent, and applications are using that table.
-    const std::int64_t lead_us = side == Side::target ? client_lead_us : 0;
+    const std::int64_t lead_us = side == Side::target ? kit::mirror_lead.us : 0;
     const bool is_credible = later_us + lead_us < own_us + clock_tolerance_us;
     return kit::copy_id(WallTime{(is_credible ? later_us : own_us) + lead_us}, link.host.new_request_id());
 }

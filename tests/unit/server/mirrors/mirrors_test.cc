@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "clients/cli/mirror/context.h"
+#include "kit/copy_id.h"
 #include "request/admin/mirror_role.h"
 #include "request/versions/client_context.h"
 #include "server/mirrors/table_lag.h"
@@ -53,6 +54,56 @@ TEST_F(MirrorTarget, RejectsWritesFromAPreFailoverMirrorEvenAfterTheTableBecomes
     EXPECT_EQ(refusal(mirror(0)), Code::conflict);
     EXPECT_EQ(refusal(mirror(promoted.mirror_term)), std::nullopt);
     EXPECT_EQ(alter({{"mirror-target", "false"}}).mirror_term, 0u) << "a downgrade must be possible again";
+}
+
+/// Three nodes whose table `default` is a mirror target.
+class Promotion : public testing::Test {
+protected:
+    void start(std::string resolver) {
+        cluster_.emplace(test::ClusterOptions{.resolver = std::move(resolver)});
+        ASSERT_TRUE(is_done_after(milliseconds(100), 1, alter(1, {{"mirror-target", "true"}})));
+    }
+    port::Ticket alter(std::uint32_t node, kit::SettingTexts settings, Instant deadline = {}) {
+        return cluster_->at(node).ask({port::AlterTable{"default", std::move(settings)}, deadline});
+    }
+    bool is_done_after(Duration time, std::uint32_t node, port::Ticket ticket) {
+        cluster_->run(time);
+        const auto answer = cluster_->at(node).take(ticket);
+        return answer && answer->ok();
+    }
+
+    static constexpr Duration most_of_the_lead{kit::mirror_lead.us - 100'000};
+    std::optional<test::TestCluster> cluster_;
+};
+
+TEST_F(Promotion, OfASerialTableReturnsOnlyWhenTheLastCopiesAreNoLongerInTheFuture) {
+    for (const kit::SettingTexts& opening : {kit::SettingTexts{{"promoted", "true"}}, {{"mirror-target", "false"}}}) {
+        start("serial");
+        const port::Ticket ticket = alter(1, opening);
+        EXPECT_FALSE(is_done_after(most_of_the_lead, 1, ticket));
+        EXPECT_TRUE(cluster_->put(2, "key", "value").ok()) << "writes without a request ID do not have to wait";
+        EXPECT_TRUE(is_done_after(milliseconds(200), 1, ticket));
+        EXPECT_TRUE(is_done_after(milliseconds(100), 1, alter(1, opening)));
+    }
+}
+
+TEST_F(Promotion, WaitsAlsoWhenItIsRetriedAtAnotherNode) {
+    start("serial");
+    EXPECT_FALSE(is_done_after(milliseconds(100), 1, alter(1, {{"promoted", "true"}})));
+    const port::Ticket retry = alter(2, {{"promoted", "true"}});
+    EXPECT_FALSE(is_done_after(most_of_the_lead, 2, retry));
+    EXPECT_TRUE(is_done_after(milliseconds(200), 2, retry));
+}
+
+TEST_F(Promotion, SucceedsWithinAShortTimeout) {
+    start("serial");
+    const Instant deadline = cluster_->at(1).now.steady + milliseconds(300);
+    EXPECT_TRUE(is_done_after(milliseconds(400), 1, alter(1, {{"promoted", "true"}}, deadline)));
+}
+
+TEST_F(Promotion, OfAnOrdinaryTableReturnsAtOnce) {
+    start("dotted_version_vector");
+    EXPECT_TRUE(is_done_after(milliseconds(100), 1, alter(1, {{"promoted", "true"}})));
 }
 
 TEST(MirrorRole, ACallerCannotSetTheTermThatFencesOffOldMirrors) {
