@@ -14,7 +14,7 @@ token_entry = declare_dependency(link_with: token_entry_library, dependencies: o
 operator_modules_library = static_library('ashlar-operator-modules',
   'backup/checkpoint_works.cc', 'backup/checkpoints.cc', 'backup/entry_file.cc', 'backup/merged_replicas.cc', 'inspect/admin_jobs.cc',
   'inspect/key_explain.cc', 'inspect/key_lookup.cc', 'inspect/stop_check.cc', 'inspect/stop_risks.cc',
-  'mirrors/lag_watch.cc', 'mirrors/promotion_wait.cc', 'mirrors/record_writes.cc',
+  'mirrors/lag_watch.cc', 'mirrors/record_writes.cc',
   'modules/operator_modules.cc', 'planning/capacity_advice.cc', 'planning/capacity_history.cc',
   'planning/capacity_watch.cc', 'planning/claim_loads.cc', 'planning/copy_bytes.cc', 'planning/data_spread.cc', 'planning/doubling.cc',
   'planning/group_notes.cc',

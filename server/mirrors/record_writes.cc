@@ -1,7 +1,9 @@
 #include "server/mirrors/record_writes.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "kit/copy_id.h"
 #include "kit/setting_text.h"
 #include "request/admin/mirror_role.h"
 #include "request/coordinator/mirror_rules.h"
@@ -14,34 +16,36 @@ constexpr std::size_t held_writes_most = 1024;
 /// version, so it is not proposed again with every write of a record.
 constexpr Duration protection_pause = seconds(5);
 
-void refuse_record_write(const port::Turn& turn, port::Ticket ticket, Code code, std::string why) {
+void refuse_record_write(const port::Turn& turn, port::Ticket ticket, Code code, std::string why,
+                         Duration retry_after = {}) {
     port::Failure failure;
     failure.error = fail(code, std::move(why));
-    if (code == Code::overloaded) failure.retry_after = milliseconds(100);
+    failure.retry_after = retry_after;
     turn.effects.refuse(ticket, failure);
 }
 
 }  // namespace
 
 RecordWrites::RecordWrites(const node::Metadata& metadata, request::ClientCalls& calls,
-                           request::SettingChanges& settings, const PromotionWait& promotions)
-    : catalogue_(metadata.catalogue),
-      guard_(metadata.guard),
-      calls_(calls),
-      settings_(settings),
-      promotions_(promotions) {
+                           request::SettingChanges& settings)
+    : catalogue_(metadata.catalogue), guard_(metadata.guard), calls_(calls), settings_(settings) {
     calls_.connect(static_cast<request::MirrorRecordWrites&>(*this));
 }
 
 bool RecordWrites::defers(const port::Turn& turn, const port::Request& request) {
     const port::Table* target = request::target_of_record(catalogue_, request.item.key);
     if (is_resuming_ || target == nullptr) return false;
-    // A removal during a pending promotion waits for it too, because it may be the retry of the removal that began it.
-    const bool promotes =
-        request.call == port::Call::remove &&
-        (target->mirror_target || (target->promoted && promotions_.is_pending(target->id, turn.now.steady)));
+    // The removals with which `ashlar table promote` cleans up are marked as those of a mirror.
+    const bool removes = request.call == port::Call::remove && !request.mirroring.is_mirror;
+    if (target->promoted) {
+        const auto ahead = copies_ahead_until_.find(target->id);
+        if (!removes || ahead == copies_ahead_until_.end() || ahead->second <= turn.now.steady) return false;
+        resume_at(turn, ahead->second, Held(request));
+        return true;
+    }
+    const bool promotes = removes && target->mirror_target;
     const bool protects = request.call == port::Call::put_if && request.mirroring.protects && !target->mirror_target &&
-                          !target->promoted && protects_from_ <= turn.now.steady;
+                          protects_from_ <= turn.now.steady;
     if (!promotes && !protects) return false;
     if (request.user != nullptr && !guard_.allows(*request.user, kit::right::write, target)) {
         if (promotes)
@@ -52,11 +56,11 @@ bool RecordWrites::defers(const port::Turn& turn, const port::Request& request) 
     }
     std::vector<Held>& held = held_[{target->id, promotes}];
     if (held.size() == held_writes_most) {
-        refuse_record_write(turn, request.ticket, Code::overloaded,
-                            "too many requests are waiting for the same change");
+        refuse_record_write(turn, request.ticket, Code::overloaded, "too many requests are waiting for the same change",
+                            milliseconds(100));
         return true;
     }
-    held.push_back({request, Bytes(request.item.key), Bytes(request.item.value), Bytes(request.item.context)});
+    held.emplace_back(request);
     if (held.size() == 1) propose(turn, request, *target, promotes);
     return true;
 }
@@ -88,9 +92,12 @@ void RecordWrites::resume_writes(const port::Turn& turn, Change change, const Re
     if (waiting.empty()) return;
     const bool promotes = change.second;
     if (!outcome && !promotes) protects_from_ = turn.now.steady + protection_pause;
+    // The wait begins again, because a member could accept copies until it confirmed the promotion.
+    const bool waits = promotes && copies_ahead_until_.contains(change.first);
+    const Instant time = turn.now.steady + (waits ? kit::mirror_lead : Duration{0});
     for (Held& held : waiting.mapped()) {
         if (outcome || !promotes)
-            ready_.push_back(std::move(held));
+            resume_at(turn, time, std::move(held));
         else
             refuse_record_write(
                 turn, held.request.ticket, Code::unavailable,
@@ -98,10 +105,30 @@ void RecordWrites::resume_writes(const port::Turn& turn, Change change, const Re
     }
 }
 
+/// A removal that cannot wait so long is rejected, and clients retry it.
+void RecordWrites::resume_at(const port::Turn& turn, Instant time, Held held) {
+    if (time <= turn.now.steady || (time < held.request.deadline && ready_.size() < held_writes_most))
+        ready_.emplace(time, std::move(held));
+    else
+        refuse_record_write(
+            turn, held.request.ticket, Code::overloaded,
+            "the table has been promoted, but its mirror's record can be removed only a second later: try again",
+            time - turn.now.steady);
+}
+
+void RecordWrites::decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed&) {
+    std::erase_if(copies_ahead_until_, [&](const auto& entry) { return entry.second <= turn.now.steady; });
+    for (const port::Table& old : before.tables) {
+        const tables::ServedTable* table = old.mirror_target ? catalogue_.find(old.id) : nullptr;
+        if (table != nullptr && table->table->promoted && table->is_serial())
+            copies_ahead_until_[old.id] = turn.now.steady + kit::mirror_lead;
+    }
+}
+
 void RecordWrites::pump(const port::Turn& turn) {
-    if (ready_.empty()) return;
     is_resuming_ = true;
-    for (Held& held : std::exchange(ready_, {})) {
+    while (due() <= turn.now.steady) {
+        Held held = std::move(ready_.extract(ready_.begin()).mapped());
         held.request.table = kit::mirror_records_table;
         held.request.item.key = held.key;
         held.request.item.value = held.value;
@@ -114,8 +141,9 @@ void RecordWrites::pump(const port::Turn& turn) {
 }
 
 void RecordWrites::close(const port::Turn& turn) {
-    for (auto& [change, writes] : std::exchange(held_, {})) ready_.insert(ready_.end(), writes.begin(), writes.end());
-    for (const Held& held : std::exchange(ready_, {}))
+    for (auto& [change, writes] : std::exchange(held_, {}))
+        for (Held& held : writes) ready_.emplace(turn.now.steady, std::move(held));
+    for (const auto& [time, held] : std::exchange(ready_, {}))
         refuse_record_write(turn, held.request.ticket, Code::closed, "this node is stopping; use another node");
 }
 

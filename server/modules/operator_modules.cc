@@ -5,7 +5,6 @@
 #include "server/inspect/key_explain.h"
 #include "server/inspect/stop_check.h"
 #include "server/mirrors/lag_watch.h"
-#include "server/mirrors/promotion_wait.h"
 #include "server/mirrors/record_writes.h"
 #include "server/planning/ring_changes.h"
 #include "server/quota/usage_exchange.h"
@@ -37,8 +36,7 @@ OperatorModules::OperatorModules(node::Node& node)
     attach<KeyExplain>(node, environment, metadata, peers, storage);
     attach<Checkpoints>(node, environment, metadata, peers, storage);
     attach<UsageExchange>(node, environment, metadata, peers, storage, controls);
-    const auto& promotions = attach<PromotionWait>(node, metadata, controls.setting_changes);
-    attach<RecordWrites>(node, metadata, node.calls(), controls.setting_changes, promotions);
+    attach<RecordWrites>(node, metadata, node.calls(), controls.setting_changes);
     mirror_lags = &attach<LagWatch>(node, metadata, peers, node.reads());
     stop_check = &attach<StopCheck>(node, metadata, peers, storage, controls);
     jobs = &attach<AdminJobs>(node, metadata, storage, controls);

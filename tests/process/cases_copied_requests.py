@@ -7,7 +7,7 @@ import unittest
 import shifted_clock
 from cases_mirror import into
 from followers import cli_of, ok
-from harness import Workspace, closed_port
+from harness import Workspace, closed_port, wait_until
 from http_api import Api, new_request_id, succeed
 
 TABLE = "counters"
@@ -100,15 +100,25 @@ class Copies(unittest.TestCase):
         self.mirror(self.east, self.west, "--check")
 
     def test_new_writes_work_after_every_kind_of_promotion(self):
-        promotions = (("table", "promote", TABLE, "-e", "127.0.0.1:%d" % closed_port()),
-                      ("table", "alter", TABLE, "--promoted"),
-                      ("remove", TABLE + "/", "--prefix", "--yes", "-t", "ashlar-mirrors"))
-        for promotion in promotions:
-            with self.subTest(promotion=promotion[:2]):
-                mirrored = self.write(self.east, "increment", "hits")
-                count = int(self.east.api.ok(TABLE, "get", key="hits")["value"])
-                self.mirror(self.east, self.west)
-                ok(self.west.cli, *promotion)
+        def command(*words):
+            return lambda: ok(self.west.cli, *words)
+
+        def remove_in_short_attempts():
+            def is_removed():
+                response = self.west.api.call("ashlar-mirrors", "remove", {"key": TABLE + "/1/1", "timeout_ms": 500})
+                return response.status == 200
+
+            wait_until("the record to be removed", is_removed)
+
+        promotions = {"promote": command("table", "promote", TABLE, "-e", "127.0.0.1:%d" % closed_port()),
+                      "alter": command("table", "alter", TABLE, "--promoted"),
+                      "remove": command("remove", TABLE + "/", "--prefix", "--yes", "-t", "ashlar-mirrors"),
+                      "remove with a short timeout": remove_in_short_attempts}
+        for count, (name, promote) in enumerate(promotions.items(), 1):
+            mirrored = self.write(self.east, "increment", "hits")
+            self.mirror(self.east, self.west)
+            promote()
+            with self.subTest(name):
                 self.assertEqual(self.increment(self.west, "hits"), count + 1)
                 self.assert_unknown(self.west, mirrored)
-                ok(self.west.cli, "table", "demote", TABLE)
+            ok(self.west.cli, "table", "demote", TABLE)

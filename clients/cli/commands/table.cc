@@ -5,6 +5,7 @@
 #include "arguments/argument_values.h"
 #include "arguments/duration.h"
 #include "ashlar_constants.h"
+#include "mirror/promotion.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 #include "settings/calls.h"
@@ -155,6 +156,8 @@ bool agreed(const std::string& name, Session& session) {
 Exit run(const TableChange& change, Session& session) {
     auto answer = set_table(session, change);
     if (!answer) return session.fail(answer.failure());
+    const bool sets_role = change.settings.contains("promoted") || change.settings.contains("mirror-target");
+    if (sets_role && !change.create && !settings_of(answer->table).mirror_target) mirror::outwait_last_copies();
     return show(answer->table, session, answer->confirmation);
 }
 

@@ -23,6 +23,7 @@ struct MirrorsSeen {
     std::vector<mirror::Record> records;  ///< Excludes records from before an earlier promotion.
     std::vector<std::string> keys;        ///< The keys of all records, including the outdated ones.
     mirror::TableState state;
+    bool is_serial = false;
 };
 
 Result<MirrorsSeen> look_at_mirrors(Session& session, mirror::RemoteRecords& store, const std::string& name) {
@@ -36,7 +37,7 @@ Result<MirrorsSeen> look_at_mirrors(Session& session, mirror::RemoteRecords& sto
     const auto entries = reading ? store.read() : reading.failure();
     const auto records = entries ? mirror::parse_records(*entries) : entries.failure();
     if (!records) return records.failure();
-    MirrorsSeen out{{}, {}, reading->state};
+    MirrorsSeen out{{}, {}, reading->state, table.kind == client::TableKind::serial};
     for (const mirror::Record& record : *records) {
         out.keys.push_back(record.key());
         if (record.target == table.id && !record.is_void(out.state)) out.records.push_back(record);
@@ -147,6 +148,7 @@ Exit run(const TablePromotion& wanted, Session& session) {
         for (const std::string& key : seen->keys)
             if (!store.remove(key)) break;
     }
+    if (!seen || seen->is_serial) mirror::outwait_last_copies();
     return print_role(session, *answer, std::move(document), text);
 }
 

@@ -1,5 +1,8 @@
 #include "mirror/promotion.h"
 
+#include "common/signals.h"
+#include "kit/copy_id.h"
+
 namespace ashlar::cli::mirror {
 
 std::string note_name(const std::string& table_id) {
@@ -48,6 +51,10 @@ std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& ow
         if (!out || fork.source_us + fork.target_us > out->source_us + out->target_us) out = fork;
     }
     return out;
+}
+
+void outwait_last_copies() {
+    pause_unless_interrupted(kit::mirror_lead.us / 1000);
 }
 
 }  // namespace ashlar::cli::mirror

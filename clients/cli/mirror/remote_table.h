@@ -58,6 +58,7 @@ public:
     Result<std::vector<Entry>> read() override;
     Result<std::optional<std::string>> store(const std::string& key, const std::string& value,
                                              const std::string& expected, std::int32_t term, bool protects) override;
+    /// Removes a record in the name of a mirror, so that this does not promote a table that has been demoted meanwhile.
     Result<Done> remove(const std::string& key);
 
     RemoteTable table;

@@ -38,14 +38,6 @@ bool SettingChanges::has_room(const port::Turn& turn, port::Ticket ticket) const
     return false;
 }
 
-void SettingChanges::confirm(const port::Turn& turn, Instant deadline, RightsSurvey::Then then) {
-    const Instant agreed_at = turn.now.steady;
-    survey_.ask(turn, false, deadline, [=, this](const port::Turn& last, const Survey& found) {
-        if (!postpone_) return then(last, found);
-        postpone_(last, agreed_at, deadline, [then, found](const port::Turn& later) { then(later, found); });
-    });
-}
-
 void SettingChanges::change(const port::Turn& turn, const port::AdminRequest& request, Edit edit, Done done) {
     ledger::Changes::Then then = [ticket = request.ticket, done = std::move(done)](const port::Turn& later,
                                                                                    const Result<void>& outcome) {
@@ -80,7 +72,7 @@ void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequ
             return {};
         };
         change(asked, request, std::move(checked), [=, this](const port::Turn& agreed, const port::Confirmation&) {
-            confirm(agreed, request.deadline, [=](const port::Turn& last, const Survey& obeying) {
+            survey_.ask(agreed, false, request.deadline, [=](const port::Turn& last, const Survey& obeying) {
                 done(last, {static_cast<std::uint32_t>(obeying.members()), obeying.silent, *notes});
             });
         });
@@ -89,13 +81,13 @@ void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequ
 
 void SettingChanges::change_for_client(const port::Turn& turn, const port::AdminRequest& request, Edit edit,
                                        ledger::Changes::Then then) {
-    ledger::Changes::Then finish = [this, deadline = request.deadline, then = std::move(then)](
-                                       const port::Turn& agreed, const Result<void>& outcome) {
+    ledger::Changes::Then confirm = [this, deadline = request.deadline, then = std::move(then)](
+                                        const port::Turn& agreed, const Result<void>& outcome) {
         if (!outcome || survey_.is_full()) return then(agreed, outcome);
-        confirm(agreed, deadline, [then](const port::Turn& last, const Survey&) { then(last, {}); });
+        survey_.ask(agreed, false, deadline, [then](const port::Turn& last, const Survey&) { then(last, {}); });
     };
-    guard_.audit().follow(turn, request, edit, finish);
-    propose_(turn, std::move(edit), request.deadline, std::move(finish));
+    guard_.audit().follow(turn, request, edit, confirm);
+    propose_(turn, std::move(edit), request.deadline, std::move(confirm));
 }
 
 void SettingChanges::alter_cluster(const port::Turn& turn, const port::AdminRequest& request,

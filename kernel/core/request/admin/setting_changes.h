@@ -17,15 +17,10 @@ public:
     /// A `deadline` of 0 selects the default.
     using Propose = std::function<void(const port::Turn&, Edit, Instant deadline, ledger::Changes::Then)>;
     using Done = std::function<void(const port::Turn&, port::Confirmation)>;
-    /// Calls `respond` at once, or by `deadline` at the latest. `agreed_at` is when this node applied the change.
-    using Postpone = std::function<void(const port::Turn&, Instant agreed_at, Instant deadline,
-                                        std::function<void(const port::Turn&)> respond)>;
 
     SettingChanges(access::Guard& guard, RightsSurvey& survey, Propose propose)
         : guard_(guard), survey_(survey), propose_(std::move(propose)) {}
 
-    /// Lets a module postpone the responses to changes that the members have confirmed.
-    void postpone_responses(Postpone postpone) { postpone_ = std::move(postpone); }
     /// Rejects the request or calls `done`, possibly at once. `edit` may be called more than once.
     void change(const port::Turn& turn, const port::AdminRequest& request, Edit edit, Done done);
     /// Like change(), but surveys the members' users first and waits for their confirmation afterwards.
@@ -39,12 +34,10 @@ public:
 
 private:
     bool has_room(const port::Turn& turn, port::Ticket ticket) const;
-    void confirm(const port::Turn& turn, Instant deadline, RightsSurvey::Then then);
 
     access::Guard& guard_;
     RightsSurvey& survey_;
     Propose propose_;
-    Postpone postpone_;
 };
 
 }  // namespace ashlar::request

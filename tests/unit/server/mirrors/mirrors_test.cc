@@ -56,54 +56,47 @@ TEST_F(MirrorTarget, RejectsWritesFromAPreFailoverMirrorEvenAfterTheTableBecomes
     EXPECT_EQ(alter({{"mirror-target", "false"}}).mirror_term, 0u) << "a downgrade must be possible again";
 }
 
-/// Three nodes whose table `default` is a mirror target.
-class Promotion : public testing::Test {
+/// Three nodes whose serial table `default` is a mirror target.
+class RecordRemoval : public testing::Test {
 protected:
-    void start(std::string resolver) {
-        cluster_.emplace(test::ClusterOptions{.resolver = std::move(resolver)});
-        ASSERT_TRUE(is_done_after(milliseconds(100), 1, alter(1, {{"mirror-target", "true"}})));
+    void SetUp() override {
+        port::CreateTable records = test::new_table(std::string(kit::mirror_records_table));
+        records.table.resolver = "serial";
+        ASSERT_TRUE(is_done_after(seconds(1), 1, cluster_.at(1).ask({records})));
+        const port::AlterTable alter{"default", {{"mirror-target", "true"}}};
+        ASSERT_TRUE(is_done_after(seconds(1), 1, cluster_.at(1).ask({alter})));
     }
-    port::Ticket alter(std::uint32_t node, kit::SettingTexts settings, Instant deadline = {}) {
-        return cluster_->at(node).ask({port::AlterTable{"default", std::move(settings)}, deadline});
+    port::Ticket remove(std::uint32_t node, bool is_mirror = false) {
+        port::Request request = TestNode::order_of(port::Call::remove, "default/1/1");
+        request.table = kit::mirror_records_table;
+        request.mirroring.is_mirror = is_mirror;
+        request.deadline = cluster_.at(node).now.steady + seconds(5);
+        return cluster_.at(node).send(request);
     }
     bool is_done_after(Duration time, std::uint32_t node, port::Ticket ticket) {
-        cluster_->run(time);
-        const auto answer = cluster_->at(node).take(ticket);
+        cluster_.run(time);
+        const auto answer = cluster_.at(node).take(ticket);
         return answer && answer->ok();
     }
 
-    static constexpr Duration most_of_the_lead{kit::mirror_lead.us - 100'000};
-    std::optional<test::TestCluster> cluster_;
+    test::TestCluster cluster_{test::ClusterOptions{.resolver = "serial"}};
 };
 
-TEST_F(Promotion, OfASerialTableReturnsOnlyWhenTheLastCopiesAreNoLongerInTheFuture) {
-    for (const kit::SettingTexts& opening : {kit::SettingTexts{{"promoted", "true"}}, {{"mirror-target", "false"}}}) {
-        start("serial");
-        const port::Ticket ticket = alter(1, opening);
-        EXPECT_FALSE(is_done_after(most_of_the_lead, 1, ticket));
-        EXPECT_TRUE(cluster_->put(2, "key", "value").ok()) << "writes without a request ID do not have to wait";
-        EXPECT_TRUE(is_done_after(milliseconds(200), 1, ticket));
-        EXPECT_TRUE(is_done_after(milliseconds(100), 1, alter(1, opening)));
-    }
+TEST_F(RecordRemoval, ReturnsOnlyWhenTheLastCopiesAreNoLongerInTheFutureEvenIfItIsRetriedElsewhere) {
+    const port::Ticket first = remove(1);
+    cluster_.run(milliseconds(200));
+    const port::Ticket retry = remove(2);
+    EXPECT_TRUE(is_done_after(milliseconds(200), 3, remove(3, true))) << "the clean-up after a promotion must not wait";
+    EXPECT_FALSE(is_done_after(Duration{kit::mirror_lead.us - 500'000}, 1, first));
+    EXPECT_FALSE(cluster_.at(2).take(retry));
+    EXPECT_TRUE(is_done_after(milliseconds(400), 1, first));
+    EXPECT_TRUE(is_done_after(milliseconds(100), 2, retry));
+    EXPECT_TRUE(cluster_.put(3, "key", "value").ok());
 }
 
-TEST_F(Promotion, WaitsAlsoWhenItIsRetriedAtAnotherNode) {
-    start("serial");
-    EXPECT_FALSE(is_done_after(milliseconds(100), 1, alter(1, {{"promoted", "true"}})));
-    const port::Ticket retry = alter(2, {{"promoted", "true"}});
-    EXPECT_FALSE(is_done_after(most_of_the_lead, 2, retry));
-    EXPECT_TRUE(is_done_after(milliseconds(200), 2, retry));
-}
-
-TEST_F(Promotion, SucceedsWithinAShortTimeout) {
-    start("serial");
-    const Instant deadline = cluster_->at(1).now.steady + milliseconds(300);
-    EXPECT_TRUE(is_done_after(milliseconds(400), 1, alter(1, {{"promoted", "true"}}, deadline)));
-}
-
-TEST_F(Promotion, OfAnOrdinaryTableReturnsAtOnce) {
-    start("dotted_version_vector");
-    EXPECT_TRUE(is_done_after(milliseconds(100), 1, alter(1, {{"promoted", "true"}})));
+TEST_F(RecordRemoval, InTheNameOfAMirrorDoesNotPromoteTheTable) {
+    EXPECT_TRUE(is_done_after(milliseconds(500), 1, remove(1, true)));
+    EXPECT_FALSE(cluster_.put(1, "key", "value").ok());
 }
 
 TEST(MirrorRole, ACallerCannotSetTheTermThatFencesOffOldMirrors) {
