@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import hashlib
 import json
+import shutil
 import ssl
 import time
 import unittest
@@ -343,6 +344,12 @@ class Tls(unittest.TestCase):
         api.ok("default", "put_many", items=items)
         read = api.ok("default", "get_many", keys=[item["key"] for item in items])["items"]
         self.assertEqual([item["value"] for item in read], [item["value"] for item in items])
+
+    def test_a_ca_rotation_warns_that_clients_of_the_api_cannot_be_checked(self):
+        keys = shutil.copytree(self.keys, self.keys + "-rotated")
+        for words, warns in (["status"], False), (["renew", "--authority"], True), (["status"], True):
+            done = self.cli("cert", *words, "--dir", keys)
+            self.assertEqual((done.returncode, b"clients of the HTTP API" in done.stderr), (0, warns), done.stderr)
 
     def test_the_port_requires_tls(self):
         self.assertIn("requires TLS", self.client(self.token, None).call("default", "get", {"key": "k"}).body["message"])

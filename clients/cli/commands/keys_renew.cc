@@ -138,6 +138,7 @@ Exit change_authority(const KeysRenew& wanted, KeyFolder folder, const std::vect
     }
     const auto renewed = renew(folder, left, wanted.days);
     if (!renewed) return session.fail(renewed.failure());
+    keys::warn_about_http_clients(folder, session);
     const bool is_last = keys::step_of(folder) == ChangeStep::none;
     return print_renewed(*renewed, before,
                          is_last

@@ -119,6 +119,7 @@ Exit run(const KeysStatus& wanted, Session& session) {
     const auto issued = used.is_asked ? keys::issued_with_revocations(*folder, session) : folder->issued();
     if (!issued) return session.fail(issued.failure());
     const auto left = used.is_asked ? without_last_files(*folder, *issued, used) : std::vector<std::string>();
+    if (used.is_asked) keys::warn_about_http_clients(*folder, session);
     if (session.json) return print_certificate_json(*folder, *issued, used, left, session);
 
     Output& out = session.out;

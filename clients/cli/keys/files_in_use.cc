@@ -7,6 +7,7 @@
 
 #include "connection/library.h"
 #include "keys/authority_change.h"
+#include "settings/calls.h"
 
 namespace ashlar::cli::keys {
 namespace {
@@ -127,6 +128,16 @@ std::vector<std::string> without_last_files(const KeyFolder& folder, const std::
     }
     for (const std::string& node : used.unasked) out.push_back("clients of " + node);
     return out;
+}
+
+void warn_about_http_clients(const KeyFolder& folder, Session& session) {
+    if (step_of(folder) == ChangeStep::none) return;
+    Connection<thrift::AshlarAdminClient> link(operator_route(session, folder.directory()));
+    const auto cluster = link.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster);
+    if (!cluster || settings_of(*cluster).tokens.empty()) return;
+    session.out.remark(
+        "warning: the nodes cannot tell which CA the clients of the HTTP API trust. Give these clients the new "
+        "authority.crt before you install the nodes' files from step 2");
 }
 
 }  // namespace ashlar::cli::keys

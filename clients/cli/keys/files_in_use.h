@@ -44,4 +44,8 @@ FilesInUse files_in_use(const Session& session, const std::string& directory);
 std::vector<std::string> without_last_files(const KeyFolder& folder, const std::vector<IssuedLine>& issued,
                                             const FilesInUse& used);
 
+/// Warns that clients of the HTTP API need the new CA too, if a rotation is in progress and the cluster has tokens.
+/// These clients present no certificate, so the nodes cannot tell which CA they trust.
+void warn_about_http_clients(const KeyFolder& folder, Session& session);
+
 }  // namespace ashlar::cli::keys
