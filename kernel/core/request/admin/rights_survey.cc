@@ -94,6 +94,14 @@ void RightsSurvey::ask(const port::Turn& turn, bool with_users, Instant deadline
         else
             question.awaited.insert(member.node);
     }
+    // A node that has left the ring serves requests until it is stopped, so it has to confirm a change too.
+    for (const member::MemberStatus& seen : members_.standings()) {
+        const NodeId node = seen.entry->node;
+        const bool has_left = seen.entry->epoch.value != 0 && state.agreed.member(node) == nullptr;
+        const bool serves = node != state.node && seen.state != PeerState::down && !state.agreed.has_lost(node);
+        if (!with_users && has_left && serves && wire::is_known(question.request, seen.entry->protocol_max))
+            question.awaited.insert(node);
+    }
     go_on(turn);
 }
 
