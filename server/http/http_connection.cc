@@ -13,14 +13,19 @@ using host::CloseReason;
 /// Responses up to this size are sent together at the end of the turn, so that a client with many connections, such as
 /// a proxy, is woken up once instead of for each response.
 constexpr std::size_t batched_response_bytes = 16 * 1024;
+/// The time limit for each stage of a surplus connection, so that it soon makes room for the next.
+constexpr Duration surplus_stage_time = seconds(2);
+/// A client that has closed only its sending side still gets the response to a call that turns out not to have to wait.
+constexpr Duration half_close_grace = milliseconds(250);
 
 HttpConnection::HttpConnection(HttpServer& server, boost::asio::ip::tcp::socket socket,
-                               const boost::asio::ip::address& from)
+                               const boost::asio::ip::address& from, bool is_surplus)
     : server_(server),
       new_socket_(std::move(socket)),
       from_(from),
       stream_(server.streams(), *this),
-      since_(server.now()) {
+      since_(server.now()),
+      is_surplus_(is_surplus) {
     boost::system::error_code ignored;
     new_socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
     user_.address = from_.to_string();
@@ -34,6 +39,7 @@ void HttpConnection::enter(Stage stage) {
 }
 
 bool HttpConnection::can_make_room() {
+    if (is_surplus_) return false;
     if (stage_ == Stage::ending) return true;
     if (is_behind_ || (!has_been_used_ && server_.now() - since_ < server_.limits().first_request)) return false;
     const host::FirstByte next =
@@ -83,12 +89,12 @@ void HttpConnection::socket_ready(std::uint32_t events) {
     const std::shared_ptr<HttpConnection> self = shared_from_this();
     stream_.note_events(events);
     if (stage_ == Stage::handling && (events & (EPOLLHUP | EPOLLERR)) != 0) return close(CloseReason::by_peer);
-    close_if_abandoned();
     advance();
 }
 
-void HttpConnection::close_if_abandoned() {
-    if (on_abandoned_ && stream_.has_hung_up()) close(CloseReason::by_peer);
+void HttpConnection::cancel_wait() {
+    std::exchange(on_abandoned_, nullptr)();
+    refuse(400, "the wait was cancelled, because the client closed its sending side: keep the connection open");
 }
 
 void HttpConnection::advance() {
@@ -152,9 +158,11 @@ void HttpConnection::end() {
 
 void HttpConnection::sweep(Instant now, Duration stalled) {
     if (closed_) return;
-    if (!is_idle()) since_ = std::min(since_ + stalled, now);
+    if (!is_idle() || is_surplus_) since_ = std::min(since_ + stalled, now);
     const HttpLimits& limits = server_.limits();
     const Duration age = now - since_;
+    if (is_surplus_ && age > surplus_stage_time) return close(CloseReason::refused);
+    if (on_abandoned_ && stream_.has_hung_up() && age > half_close_grace) return cancel_wait();
     if (stage_ == Stage::idle && age > limits.idle) return close(CloseReason::idle);
     if (stage_ == Stage::handling && age > limits.reply + limits.handler) return close(CloseReason::reply_timeout);
     if (stage_ == Stage::reply && age > limits.reply) return close(CloseReason::reply_timeout);

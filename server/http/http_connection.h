@@ -24,7 +24,8 @@ namespace ashlar::server {
 
 class HttpConnection final : public std::enable_shared_from_this<HttpConnection>, private host::SocketEvents {
 public:
-    HttpConnection(HttpServer& server, boost::asio::ip::tcp::socket socket, const boost::asio::ip::address& from);
+    HttpConnection(HttpServer& server, boost::asio::ip::tcp::socket socket, const boost::asio::ip::address& from,
+                   bool is_surplus);
 
     void start();
     /// Takes one step, which reads the socket at most once and starts at most one request, so that no client can occupy
@@ -32,6 +33,8 @@ public:
     void advance();
     /// Whether no request or response is in progress.
     bool is_idle() const { return stage_ == Stage::idle || stage_ == Stage::ending; }
+    /// Whether the connection is beyond the server's limits. It then lasts for one request, and a POST is rejected.
+    bool is_surplus() const { return is_surplus_; }
     /// When the connection became idle, if it is.
     Instant since() const { return since_; }
     /// Whether closing this idle connection now would lose no request.
@@ -67,9 +70,10 @@ private:
     std::optional<HttpResponse> read_header();
     std::optional<HttpResponse> check_method() const;
     std::optional<HttpResponse> check_certificate();
+    bool reserve_memory(std::size_t bytes);
     bool reserve_body(std::size_t bytes);
     void dispatch();
-    void close_if_abandoned();
+    void cancel_wait();
 
     void refuse(unsigned status, View message) { respond(server_.error_response(status, message), false); }
     void respond(const HttpResponse& response, bool keeps_open);
@@ -95,6 +99,7 @@ private:
     bool is_posted_ = false;      ///< A call of advance() is queued.
     bool keeps_open_ = true;      ///< Another request may follow the current response.
     bool closed_ = false;
+    const bool is_surplus_;
 };
 
 }  // namespace ashlar::server

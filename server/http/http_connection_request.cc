@@ -132,6 +132,10 @@ bool HttpConnection::admit_request() {
     std::optional<HttpResponse> refusal = read_header();
     if (!refusal && gate != nullptr && !stream_.tls() && server_.security_mode() == host::SecurityMode::required)
         refusal = server_.error_response(400, "this port requires TLS: use a URL that begins with https://");
+    if (!refusal && is_surplus_ && request_.is_post)
+        refusal = server_.error_response(429,
+                                         "the node has no room for another connection (limits.connections or "
+                                         "limits.connections_per_address): try again");
     if (!refusal) refusal = gate != nullptr ? gate->admit(request_, user_) : check_method();
     if (!refusal && !request_.is_post && !parser_->is_done())
         refusal = server_.error_response(413, "this request must not have a body");
@@ -176,6 +180,7 @@ std::optional<HttpResponse> HttpConnection::read_header() {
     if (!target->host.empty()) request_.host = target->host;
     request_.user = &user_;
     request_.on_abandoned = &on_abandoned_;
+    request_.reserve_memory = [this](std::size_t bytes) { return reserve_memory(bytes); };
     return std::nullopt;
 }
 
@@ -205,9 +210,13 @@ std::optional<HttpResponse> HttpConnection::check_certificate() {
     return std::nullopt;
 }
 
+bool HttpConnection::reserve_memory(std::size_t bytes) {
+    return bytes <= reserved_ || server_.charge_body(reserved_, bytes);
+}
+
 /// Rejects the request and returns false if the server has no memory for a body of this size.
 bool HttpConnection::reserve_body(std::size_t bytes) {
-    if (bytes <= reserved_ || server_.charge_body(reserved_, bytes)) return true;
+    if (reserve_memory(bytes)) return true;
     refuse(429, kit::text("the node has no memory for a request body of ", bytes,
                           " bytes at the moment (limits.buffer_bytes): try again, or send smaller requests"));
     return false;
@@ -217,10 +226,10 @@ void HttpConnection::dispatch() {
     request_.body = parser_->get().body();
     request_.unread = time_in_socket();
     enter(Stage::handling);
-    server_.answer(request_, [self = shared_from_this(), keep = parser_->keep_alive()](const HttpResponse& response) {
+    server_.answer(request_, [self = shared_from_this(),
+                              keep = parser_->keep_alive() && !is_surplus_](const HttpResponse& response) {
         if (!self->closed_) self->respond(response, keep && !response.is_last);
     });
-    close_if_abandoned();
 }
 
 }  // namespace ashlar::server

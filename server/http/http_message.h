@@ -37,8 +37,11 @@ struct HttpRequest {
     View if_none_match{};
     View idempotency_key{};
     /// A handler that waits for long may store a function here. If the client then closes the connection or its sending
-    /// side before the response, the request is dropped and the function is called. Always set by HttpServer.
+    /// side before the response, the function is called, and the handler must not answer. Always set by HttpServer.
     std::function<void()>* on_abandoned = nullptr;
+    /// Raises the request's share of the buffer budget to this size, and returns false if there is no room. Always set
+    /// by HttpServer.
+    std::function<bool(std::size_t bytes)> reserve_memory{};
     bool is_get = false;  ///< True for HEAD too.
     Duration unread{0};   ///< How long the request waited in its socket because the event loop was stalled.
 };

@@ -17,6 +17,7 @@ namespace {
 
 constexpr Duration tick_each = milliseconds(250);
 constexpr Duration admit_retry = milliseconds(10);
+constexpr std::size_t surplus_connections_max = 16;
 
 }  // namespace
 
@@ -145,13 +146,14 @@ void HttpServer::accept() {
 void HttpServer::admit_waiting() {
     boost::system::error_code gone;
     const boost::asio::ip::address from = host::remote_address(*waiting_, gone);
-    if (!gone && has_room_for(from)) {
-        if (connection_count() < limits_.connections || make_room(nullptr))
-            admit(std::move(*waiting_), from);
-        else if (now() - waiting_since_ > limits_.reply)
+    if (!gone) {
+        bool has_room = has_room_for(from);
+        if (has_room && connection_count() - surplus_ >= limits_.connections && !make_room(nullptr)) {
+            if (now() - waiting_since_ <= limits_.reply) return retry_.after(admit_retry, [this] { admit_waiting(); });
             refused_.add();
-        else
-            return retry_.after(admit_retry, [this] { admit_waiting(); });
+            has_room = false;
+        }
+        if (has_room || (gate_ && surplus_ < surplus_connections_max)) admit(std::move(*waiting_), from, !has_room);
     }
     waiting_.reset();
     if (acceptor_.is_open()) accept();
@@ -171,12 +173,12 @@ bool HttpServer::has_room_for(const boost::asio::ip::address& from) {
     return false;
 }
 
-void HttpServer::admit(boost::asio::ip::tcp::socket socket, const boost::asio::ip::address& from) {
+void HttpServer::admit(boost::asio::ip::tcp::socket socket, const boost::asio::ip::address& from, bool is_surplus) {
     accepted_.add();
     if (security_ != nullptr) security_->accepted();
-    const auto connection = std::make_shared<HttpConnection>(*this, std::move(socket), from);
+    const auto connection = std::make_shared<HttpConnection>(*this, std::move(socket), from, is_surplus);
     connection->position = idle_.insert(idle_.end(), connection);
-    ++per_address_[from];
+    ++(is_surplus ? surplus_ : per_address_[from]);
     open_.set(static_cast<std::int64_t>(connection_count()));
     connection->start();
 }
@@ -202,7 +204,10 @@ void HttpServer::relist(HttpConnection& connection, bool was_idle) {
 void HttpServer::closed(HttpConnection& connection, host::CloseReason why) {
     if (security_ != nullptr) security_->closed(connection.peer());
     closed_[static_cast<std::size_t>(why)]->add();
-    if (const auto known = per_address_.find(connection.address()); --known->second == 0) per_address_.erase(known);
+    if (connection.is_surplus())
+        --surplus_;
+    else if (const auto known = per_address_.find(connection.address()); --known->second == 0)
+        per_address_.erase(known);
     (connection.is_idle() ? idle_ : busy_).erase(connection.position);
     open_.set(static_cast<std::int64_t>(connection_count()));
 }

@@ -2,7 +2,8 @@
 //
 // Requests are read with Boost.Beast's parser, and the sizes of their headers and bodies are bounded. Each connection
 // handles one request at a time, and every step has a timeout. At the connection limit, the connection that has been
-// idle longest is evicted for a new one. If none is idle, new connections wait in the listen backlog. The counters are
+// idle longest is evicted for a new one. If none is idle, new connections wait in the listen backlog. A server with an
+// HttpGate keeps a few of the connections that it has no room for, to answer one request on each. The counters are
 // named front_NAME_*, after the port. Use the classes only on the event loop.
 #pragma once
 
@@ -133,7 +134,7 @@ public:
 private:
     void accept();
     void admit_waiting();
-    void admit(boost::asio::ip::tcp::socket socket, const boost::asio::ip::address& from);
+    void admit(boost::asio::ip::tcp::socket socket, const boost::asio::ip::address& from, bool is_surplus);
     bool has_room_for(const boost::asio::ip::address& from);
     bool make_room(const boost::asio::ip::address* from);
     void tick();
@@ -164,6 +165,7 @@ private:
     Connections busy_;
     std::vector<std::shared_ptr<HttpConnection>> due_at_turn_end_;
     std::map<boost::asio::ip::address, std::size_t> per_address_;
+    std::size_t surplus_ = 0;  ///< The number of connections beyond the limits, which do not count against them.
     std::size_t charged_ = 0;  ///< This server's part of the buffer budget.
     std::int64_t date_second_ = -1;
     std::string date_;

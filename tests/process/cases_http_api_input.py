@@ -1,12 +1,13 @@
 """The HTTP API with bad input, slow clients, many connections and a node that stops."""
 
+import contextlib
 import json
 import select
 import signal
 import socket
 
 from harness import PATIENCE_S, wait_until
-from http_api import ApiNode, new_request_id, read_response, request_head, succeed
+from http_api import Api, ApiNode, new_request_id, read_response, request_head, succeed
 from monitoring import ask, metrics
 
 MIB = 1 << 20
@@ -167,18 +168,22 @@ class ConnectionLimits(ApiNode):
         for connection in busy:
             connection.sendall(request_head(self.token, "Content-Length: 2", "Expect: 100-continue"))
             self.assertIn(b"100 Continue", connection.recv(100))
-        self.assertEqual(self.connect().recv(1), b"")
+        self.assertEqual(self.connect().recv(1), b"", "a silent connection beyond the limit must be closed")
         self.daemon.wait_told("limits.connections_per_address")
+        for _ in range(20):
+            with contextlib.closing(Api(self.daemon.api_port, self.token)) as surplus:
+                response = surplus.call("default", "put", {"key": "surplus", "value": "v"})
+            self.assertEqual((response.status, response.body["may_have_been_applied"]), (429, False))
+        self.assertEqual(ask(self.daemon.api_port, "/ready")[0], 200)
         busy[0].sendall(b"{}")
         self.assertEqual(read_response(busy[0]).status, 400)
 
         def is_admitted():
-            try:
-                return ask(self.daemon.api_port, "/ready")[0] == 200
-            except ConnectionError:
-                return False
+            with contextlib.closing(Api(self.daemon.api_port, self.token)) as api:
+                response = api.call("default", "get", {"key": "surplus"})
+                return response.status == 200 and response.body
 
-        wait_until("the idle connection to be evicted", is_admitted)
+        self.assertFalse(wait_until("the idle connection to be evicted", is_admitted)["exists"])
         self.assertEqual(busy[0].recv(1), b"")
 
     def test_a_follower_that_closes_its_connection_frees_its_place(self):
@@ -188,7 +193,7 @@ class ConnectionLimits(ApiNode):
             follower = self.client(self.token)
             follower.send("abandoned", "changes", {"position": position, "wait_ms": 30_000})
             follower.connection.sock.shutdown(socket.SHUT_WR)
-            self.assertEqual(follower.connection.sock.recv(1), b"")
+            self.assertIn("closed its sending side", follower.receive().body["message"])
         self.api.ok("abandoned", "changes", position=position, wait_ms=1)
         self.api.ok("abandoned", "put", key="k", value="v")
         self.assertEqual(self.api.ok("abandoned", "changes", position=position, wait_ms=30_000)["changes"][0]["key"], "k")
