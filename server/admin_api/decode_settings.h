@@ -1,7 +1,7 @@
 // Decodes the settings in a request of the admin API.
 #pragma once
 
-#include "server/tokens/misplaced_tokens.h"
+#include "host/security/misplaced_tokens.h"
 #include "server/tokens/token_entry.h"
 #include "setting_facts.h"
 
@@ -13,7 +13,9 @@ inline Result<kit::SettingTexts> decode_settings(const std::vector<thrift::Fact>
     for (const thrift::Fact& fact : facts) {
         if (fact.name == "tokens")
             if (auto good = check_token_edit(fact.text); !good) return good.error();
-        if (contains_token(fact.text))
+        if (fact.name == "revoked" && host::has_token_as_revocation(fact.text))
+            return fail(Code::invalid_request, "a token was given in place of its ID: use `ashlar token revoke`");
+        if (host::contains_token(fact.text))
             return fail(Code::invalid_request,
                         "a token was given in place of a name. Permissions belong to the token's user, which `ashlar "
                         "token list` shows. To revoke a token, use `ashlar token revoke`");

@@ -3,12 +3,13 @@
 #include <strings.h>
 
 #include "host/api/listener.h"
+#include "host/security/misplaced_tokens.h"
 #include "kit/text.h"
 #include "node/interfaces.h"
 #include "server/http_api/crdt_writes.h"
 #include "server/http_api/fitted_reply.h"
 #include "server/http_api/openapi.h"
-#include "server/tokens/misplaced_tokens.h"
+#include "server/http_api/response_size.h"
 
 namespace ashlar::server {
 namespace {
@@ -63,6 +64,20 @@ View unsupported_part(const HttpRequest& request) {
 View without_byte_order_mark(View body) {
     constexpr View mark = "\xEF\xBB\xBF";
     return body.substr(body.starts_with(mark) ? mark.size() : 0);
+}
+
+/// Reserves memory for the keys in the response to a batch, because escaping can make them larger than the request.
+/// Once a write has been applied, it is too late to reject it.
+Result<void> reserve_for_keys(const HttpRequest& request, std::span<const port::Item> items) {
+    const std::size_t bytes = encoded_key_bytes(items);
+    if (bytes <= request.body.size()) return {};
+    if (bytes > batch_response_bytes)
+        return fail(Code::invalid_request,
+                    kit::text("the keys would take ", bytes, " bytes in the response, over the limit of ",
+                              batch_response_bytes, ": send fewer keys at once"));
+    if (request.reserve_memory(bytes)) return {};
+    return fail(Code::overloaded, kit::text("the node has no memory for a response of ", bytes,
+                                            " bytes at the moment (limits.buffer_bytes): try again"));
 }
 
 port::Failure failure_before_node(Error error) {
@@ -147,10 +162,10 @@ std::optional<HttpResponse> ApiPort::admit(const HttpRequest& request, port::Use
     }
     if (const View why = unsupported_part(request); !why.empty()) return api_rejection(400, why);
     // The node would quote the name in its audit log.
-    if (contains_token(route->table))
+    if (host::contains_token(route->table))
         return api_failure(failure_before_node(fail(Code::not_found, "the path has a token in place of a table name")));
     if (request.user_agent.substr(0, user_agent_bytes_max) != user.library) {
-        const std::string agent = redact_tokens(request.user_agent).substr(0, user_agent_bytes_max);
+        const std::string agent = host::redact_tokens(request.user_agent).substr(0, user_agent_bytes_max);
         if (std::exchange(user.library, agent) != agent) user.client_number = 0;
     }
     return std::nullopt;
@@ -193,6 +208,7 @@ void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, cons
     decoded.options.traceparent = request.traceparent;
     Result<void> verdict = decode_api_request(route, without_byte_order_mark(request.body), batch_items_, decoded);
     if (verdict) verdict = check_crdt_writes(node_.node->metadata(), *request.user, decoded);
+    if (verdict) verdict = reserve_for_keys(request, asked.items);
     if (verdict) verdict = host::apply_options(decoded.options, deadlines_, now, asked);
     std::shared_ptr<Waiter> waiter;
     if (verdict && decoded.following.wait.us != 0) {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <tuple>
 
+#include "host/security/misplaced_tokens.h"
 #include "kit/byte_encoding.h"
 #include "kit/text.h"
 #include "server/http_api/json_text.h"
-#include "server/tokens/misplaced_tokens.h"
 
 namespace ashlar::server {
 namespace {
@@ -119,7 +119,7 @@ port::Failure reported_failure(port::Failure failure, const ApiAsked& asked) {
 
 void write_error(ObjectWriter& out, View code, const port::Failure& failure) {
     out.add_text("code", code);
-    out.add_text("message", redact_tokens(failure.error.detail));
+    out.add_text("message", host::redact_tokens(failure.error.detail));
     out.add("retry_safe", failure.retry_safe);
     out.add("may_have_been_applied", failure.may_have_landed);
     if (failure.retry_after.us != 0) out.add("retry_after_ms", (failure.retry_after.us + 999) / 1000);

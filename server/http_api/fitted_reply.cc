@@ -8,12 +8,6 @@
 #include "server/http_api/response_size.h"
 
 namespace ashlar::server {
-namespace {
-
-/// Batches and pages are kept to this size, unless a single entry is larger.
-constexpr std::size_t batch_response_bytes = 16 << 20;
-
-}  // namespace
 
 FittedReply::FittedReply(port::Call call, const port::Reply& reply, const host::BufferBudget& buffers)
     : call_(call), buffers_(buffers), reply_(reply), bytes_(encoded_bytes(reply)) {

@@ -40,6 +40,12 @@ std::size_t entry_bytes(const port::ReplyItem& item) {
 
 }  // namespace
 
+std::size_t encoded_key_bytes(std::span<const port::Item> items) {
+    std::size_t size = 0;
+    for (const port::Item& item : items) size += string_bytes(item.key);
+    return size;
+}
+
 std::size_t encoded_bytes(const port::Reply& reply) {
     std::size_t size = entry_bytes(reply.item);
     for (const port::ReplyItem& item : reply.items) size += entry_bytes(item);

@@ -9,6 +9,11 @@
 
 namespace ashlar::server {
 
+/// Batches and pages are kept to this size, unless a single entry is larger.
+inline constexpr std::size_t batch_response_bytes = 16 << 20;
+
+/// Returns the encoded size of the keys of a batch, all of which its response repeats.
+std::size_t encoded_key_bytes(std::span<const port::Item> items);
 /// Returns an upper bound on the encoded size of the keys, values, contexts and errors of a reply.
 std::size_t encoded_bytes(const port::Reply& reply);
 /// Returns how many entries from the beginning of a page fit into `room` bytes.

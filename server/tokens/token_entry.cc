@@ -7,6 +7,7 @@
 #include <array>
 #include <charconv>
 
+#include "host/security/misplaced_tokens.h"
 #include "kit/byte_encoding.h"
 #include "kit/invariant.h"
 #include "kit/revocation.h"
@@ -35,11 +36,12 @@ Result<std::string> new_token_secret() {
     TokenBits bits{};
     if (RAND_bytes(bits.data(), static_cast<int>(bits.size())) != 1)
         return fail(Code::io, "cannot create a token, because the system provides no random numbers");
-    return kit::text(token_prefix, hex_of_token_bits(bits));
+    return kit::text(host::token_prefix, hex_of_token_bits(bits));
 }
 
 bool is_token_secret(View text) {
-    return text.starts_with(token_prefix) && is_lower_hex(text.substr(token_prefix.size()), 2 * sizeof(TokenBits));
+    return text.starts_with(host::token_prefix) &&
+           is_lower_hex(text.substr(host::token_prefix.size()), host::token_secret_digits);
 }
 
 std::string hash_of_token(View secret) {

@@ -12,8 +12,6 @@
 
 namespace ashlar::server {
 
-/// Every secret begins with this prefix, by which people and secret scanners can recognise it.
-inline constexpr View token_prefix = "ashlar_";
 inline constexpr std::size_t token_id_digits = 16;
 inline constexpr std::size_t token_hash_digits = 64;
 /// The size limit of a token's user name. An entry must fit into the 256 bytes of a list item.

@@ -1,5 +1,6 @@
 """The HTTP API with responses that are much larger in JSON than in the table."""
 
+import base64
 import json
 import socket
 
@@ -46,6 +47,16 @@ class SmallBudget(ApiNode):
                 return seen == set(keys)
 
             wait_until("all changes", has_read_all)
+
+
+class EscapedKeys(ApiNode):
+    def test_a_batch_is_rejected_before_it_is_applied_if_its_response_would_be_too_large(self):
+        items = [{"key_base64": base64.b64encode(("%d%s" % (number, NULS)).encode()).decode(), "value": "v"} for number in range(300)]
+        response = self.api.call("default", "put_many", {"items": items})
+        self.assertEqual((response.status, response.body["may_have_been_applied"]), (400, False))
+        self.assertIn("send fewer keys", response.body["message"])
+        self.assertEqual(self.api.ok("default", "scan")["entries"], [])
+        self.assertEqual([item for item in self.api.ok("default", "put_many", items=items[:100])["items"] if "error" in item], [])
 
 
 class FullBudget(ApiNode):

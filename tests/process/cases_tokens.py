@@ -199,6 +199,19 @@ class OneNode(WithTokens):
             self.assertNotIn(token[7:27], wait_until("a slow request", slow_log))
         self.assert_stored_nowhere(token[:27])
 
+    def test_a_token_in_a_list_of_revocations_is_rejected_without_being_quoted(self):
+        daemon = self.node()
+        token = self.create(daemon, "shop")
+        for count, entry in enumerate((token, "serial:" + token, "name:x, serial:" + token[7:]), 1):
+            daemon.settings["security.revoked"] = entry
+            daemon.write_config()
+            daemon.process.send_signal(signal.SIGHUP)
+            wait_until("the reload to fail", lambda: daemon.log().count("a token instead of its ID") == count)
+        del daemon.settings["security.revoked"]
+        daemon.write_config()
+        self.assertIn("in place of its ID", self.run_cli(daemon, "cluster", "alter", "--revoked=+serial:" + token[7:], code=1))
+        self.assert_stored_nowhere(token)
+
     def test_a_token_that_is_revoked_between_header_and_body_is_rejected(self):
         daemon = self.node()
         token, body = self.create(daemon, "shop"), b'{"key":"late","value":"v"}'
@@ -287,6 +300,18 @@ class Backups(WithTokens):
 
 
 class SeveralNodes(WithTokens):
+    def test_a_node_that_has_left_confirms_a_revocation_too(self):
+        cluster = Cluster(self.workspace, 4, **QUICK, **API).start()
+        first, left = cluster.daemons[0], cluster.daemons[3]
+        token = self.create(first, "shop")
+        plan = wait_until("a plan", lambda: Cli(first).json("cluster", "plan", "--leave", "n4")[1].get("plan"))
+        self.run_cli(first, "cluster", "commit", plan)
+        wait_until("n4 to leave", lambda: not Cli(first).json("cluster", "status")[1]["plan"], 4 * PATIENCE_S)
+        self.assertNotEqual(status_with(token, left), 401)
+        # A retry changes nothing, and waits for the confirmations again.
+        wait_until("all confirmations", lambda: "all 4 nodes" in self.run_cli(first, "token", "revoke", id_of(token)))
+        self.assertEqual(status_with(token, left), 401)
+
     def test_concurrent_operators_keep_each_others_changes_and_a_node_that_was_down_learns_of_a_revocation(self):
         cluster = Cluster(self.workspace, 3, **QUICK, **API).start()
         old = [self.create(daemon, "old") for daemon in cluster.daemons]

@@ -6,9 +6,9 @@
 
 #include "arguments/verb.h"
 #include "ashlar_constants.h"
+#include "host/security/misplaced_tokens.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
-#include "server/tokens/misplaced_tokens.h"
 #include "setting_facts.h"
 #include "settings/cluster_tokens.h"
 
@@ -188,7 +188,7 @@ void describe_token_create(Verb& verb) {
     verb.number("--days", wanted.days, "Days for which the token is valid", 1, days_max).shows_default();
     verb.footer = "The token is printed once on standard output. The cluster stores only its hash.";
     verb.check([&wanted](const Common&) -> std::optional<Failure> {
-        if (server::contains_token(wanted.user)) return misused("token create expects a user name, not a token");
+        if (host::contains_token(wanted.user)) return misused("token create expects a user name, not a token");
         if (server::is_token_user(wanted.user)) return std::nullopt;
         return misused(kit::text("the user name of a token must have 1 to ", server::token_user_bytes_max,
                                  " bytes of UTF-8, contain no comma, and not begin with + or -"));

@@ -3,12 +3,12 @@
 #include "kit/quoted_name.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
-#include "server/tokens/misplaced_tokens.h"
+#include "host/security/misplaced_tokens.h"
 
 namespace ashlar::cli {
 
 boost::json::object json_failure(const Failure& failure) {
-    boost::json::object error = {{"detail", server::redact_tokens(failure.sentence)},
+    boost::json::object error = {{"detail", host::redact_tokens(failure.sentence)},
                                  {"exit", static_cast<int>(failure.exit)}};
     if (failure.error_code != 0) {
         error["code"] = failure.error_code;

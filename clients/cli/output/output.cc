@@ -15,7 +15,7 @@
 
 #include "common/signals.h"
 #include "output/columns.h"
-#include "server/tokens/misplaced_tokens.h"
+#include "host/security/misplaced_tokens.h"
 
 namespace ashlar::cli {
 namespace {
@@ -155,7 +155,7 @@ bool Output::check_gone() {
 }
 
 void Output::complain(std::string_view text) {
-    remark("ashlar: " + server::redact_tokens(text));
+    remark("ashlar: " + host::redact_tokens(text));
 }
 
 void Output::remark(std::string_view text) {
