@@ -96,11 +96,15 @@ void RightsSurvey::ask(const port::Turn& turn, bool with_users, Instant deadline
     }
     // A node that has left the ring serves requests until it is stopped, so it has to confirm a change too.
     for (const member::MemberStatus& seen : members_.standings()) {
-        const NodeId node = seen.entry->node;
-        const bool has_left = seen.entry->epoch.value != 0 && state.agreed.member(node) == nullptr;
-        const bool serves = node != state.node && seen.state != PeerState::down && !state.agreed.has_lost(node);
-        if (!with_users && has_left && serves && wire::is_known(question.request, seen.entry->protocol_max))
-            question.awaited.insert(node);
+        const wire::RosterEntry& entry = *seen.entry;
+        const bool has_left = entry.epoch.value != 0 && state.agreed.member(entry.node) == nullptr;
+        const bool serves = !entry.stopping && seen.state != PeerState::down && !state.agreed.has_lost(entry.node);
+        if (with_users || !has_left || !serves || entry.node == state.node) continue;
+        if (wire::is_known(question.request, entry.protocol_max) &&
+            entry.protocol_max >= ledger::protocol_of(state.agreed))
+            question.awaited.insert(entry.node);
+        else
+            question.found.silent.push_back(entry.name);
     }
     go_on(turn);
 }
