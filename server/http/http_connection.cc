@@ -89,10 +89,12 @@ void HttpConnection::socket_ready(std::uint32_t events) {
     const std::shared_ptr<HttpConnection> self = shared_from_this();
     stream_.note_events(events);
     if (stage_ == Stage::handling && (events & (EPOLLHUP | EPOLLERR)) != 0) return close(CloseReason::by_peer);
+    cancel_wait_if_abandoned();
     advance();
 }
 
-void HttpConnection::cancel_wait() {
+void HttpConnection::cancel_wait_if_abandoned() {
+    if (!on_abandoned_ || !stream_.has_hung_up() || server_.now() - since_ < half_close_grace) return;
     std::exchange(on_abandoned_, nullptr)();
     refuse(400, "the wait was cancelled, because the client closed its sending side: keep the connection open");
 }
@@ -157,12 +159,12 @@ void HttpConnection::end() {
 }
 
 void HttpConnection::sweep(Instant now, Duration stalled) {
+    cancel_wait_if_abandoned();
     if (closed_) return;
     if (!is_idle() || is_surplus_) since_ = std::min(since_ + stalled, now);
     const HttpLimits& limits = server_.limits();
     const Duration age = now - since_;
     if (is_surplus_ && age > surplus_stage_time) return close(CloseReason::refused);
-    if (on_abandoned_ && stream_.has_hung_up() && age > half_close_grace) return cancel_wait();
     if (stage_ == Stage::idle && age > limits.idle) return close(CloseReason::idle);
     if (stage_ == Stage::handling && age > limits.reply + limits.handler) return close(CloseReason::reply_timeout);
     if (stage_ == Stage::reply && age > limits.reply) return close(CloseReason::reply_timeout);
@@ -175,6 +177,8 @@ void HttpConnection::sweep(Instant now, Duration stalled) {
 void HttpConnection::close(CloseReason why) {
     if (closed_) return;
     closed_ = true;
+    // A response to a client that has already closed the connection causes a reset.
+    if (why == CloseReason::error && stream_.has_hung_up()) why = CloseReason::by_peer;
     if (handshake_) handshake_->abandon();
     boost::system::error_code ignored;
     new_socket_.close(ignored);

@@ -73,7 +73,7 @@ private:
     bool reserve_memory(std::size_t bytes);
     bool reserve_body(std::size_t bytes);
     void dispatch();
-    void cancel_wait();
+    void cancel_wait_if_abandoned();
 
     void refuse(unsigned status, View message) { respond(server_.error_response(status, message), false); }
     void respond(const HttpResponse& response, bool keeps_open);

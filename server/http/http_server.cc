@@ -18,6 +18,9 @@ namespace {
 constexpr Duration tick_each = milliseconds(250);
 constexpr Duration admit_retry = milliseconds(10);
 constexpr std::size_t surplus_connections_max = 16;
+/// Once a server has had no room for this long, new connections become surplus at once. An idle connection could have
+/// been evicted by then.
+constexpr Duration full_patience = seconds(2);
 
 }  // namespace
 
@@ -147,13 +150,18 @@ void HttpServer::admit_waiting() {
     boost::system::error_code gone;
     const boost::asio::ip::address from = host::remote_address(*waiting_, gone);
     if (!gone) {
+        const bool may_be_surplus = gate_ && surplus_ < surplus_connections_max;
         bool has_room = has_room_for(from);
         if (has_room && connection_count() - surplus_ >= limits_.connections && !make_room(nullptr)) {
-            if (now() - waiting_since_ <= limits_.reply) return retry_.after(admit_retry, [this] { admit_waiting(); });
+            if (!full_since_) full_since_ = now();
+            const bool waits =
+                may_be_surplus ? now() - *full_since_ <= full_patience : now() - waiting_since_ <= limits_.reply;
+            if (waits) return retry_.after(admit_retry, [this] { admit_waiting(); });
             refused_.add();
             has_room = false;
         }
-        if (has_room || (gate_ && surplus_ < surplus_connections_max)) admit(std::move(*waiting_), from, !has_room);
+        if (has_room) full_since_.reset();
+        if (has_room || may_be_surplus) admit(std::move(*waiting_), from, !has_room);
     }
     waiting_.reset();
     if (acceptor_.is_open()) accept();

@@ -161,7 +161,8 @@ private:
     host::Timer retry_;
     std::optional<boost::asio::ip::tcp::socket> waiting_;  ///< An accepted connection that is waiting for room.
     Instant waiting_since_;
-    Connections idle_;  ///< In the order in which they became idle.
+    std::optional<Instant> full_since_;  ///< Since when no new connection has found room.
+    Connections idle_;                   ///< In the order in which they became idle.
     Connections busy_;
     std::vector<std::shared_ptr<HttpConnection>> due_at_turn_end_;
     std::map<boost::asio::ip::address, std::size_t> per_address_;

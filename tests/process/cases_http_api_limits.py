@@ -59,6 +59,21 @@ class EscapedKeys(ApiNode):
         self.assertEqual([item for item in self.api.ok("default", "put_many", items=items[:100])["items"] if "error" in item], [])
 
 
+class AllConnectionsBusy(ApiNode):
+    settings = {"limits__connections": 16, "limits__connections_per_address": 16, "limits__frame_timeout": "1 h"}
+
+    def test_further_clients_get_a_response_without_waiting_for_room(self):
+        for _ in range(16):
+            busy = self.connect()
+            busy.sendall(request_head(self.token, "Content-Length: 2", "Expect: 100-continue"))
+            self.assertIn(b"100 Continue", busy.recv(100))
+        further = [self.connect() for _ in range(5)]
+        for connection in further:
+            connection.sendall(request_head(self.token, "Content-Length: 2") + b"{}")
+        self.assertEqual([read_response(connection).status for connection in further], [429] * 5)
+        self.assertEqual(ask(self.daemon.api_port, "/ready")[0], 200)
+
+
 class FullBudget(ApiNode):
     settings = {"limits__buffer_bytes": "32 MiB", "limits__frame_timeout": "1 h"}
 
