@@ -13,14 +13,23 @@ inline Result<kit::SettingTexts> decode_settings(const std::vector<thrift::Fact>
     for (const thrift::Fact& fact : facts) {
         if (fact.name == "tokens")
             if (auto good = check_token_edit(fact.text); !good) return good.error();
-        if (fact.name == "revoked" && host::has_token_as_revocation(fact.text))
-            return fail(Code::invalid_request, "a token was given in place of its ID: use `ashlar token revoke`");
         if (host::contains_token(fact.text))
             return fail(Code::invalid_request,
                         "a token was given in place of a name. Permissions belong to the token's user, which `ashlar "
                         "token list` shows. To revoke a token, use `ashlar token revoke`");
     }
     return texts_of(facts);
+}
+
+/// Rejects settings that contain one of the cluster's tokens without its prefix, which only its hash can identify.
+inline Result<void> reject_bare_tokens(const std::vector<thrift::Fact>& facts, const kit::Names& tokens) {
+    for (const thrift::Fact& fact : facts)
+        for (const std::string& token : host::possible_bare_tokens(fact.text))
+            if (find_token(tokens, hash_of_token(token)))
+                return fail(Code::invalid_request,
+                            "the digits of a token were given in place of a name or a serial number. To revoke a "
+                            "token, use `ashlar token revoke`");
+    return {};
 }
 
 }  // namespace ashlar::server

@@ -15,6 +15,7 @@
 #include "kit/invariant.h"
 #include "kit/text.h"
 #include "server/admin_api/admin_method.h"
+#include "server/admin_api/decode_settings.h"
 
 namespace ashlar::server {
 
@@ -96,7 +97,8 @@ public:
                           Duration usual = seconds(10))
         : AdminMethod(called), call_(call), fill_(fill), usual_(usual) {}
 
-    CallOutcome handle_call(const host::ReplyTo& to, View payload, const Asking&) const override {
+    CallOutcome handle_call(const host::ReplyTo& to, View payload,
+                            [[maybe_unused]] const Asking& asking) const override {
         Arguments<Request> asked;
         CallOutcome out{host::read_args(to.format, payload, asked)};
         if (out.read != host::ReadOutcome::fine) return out;
@@ -108,6 +110,9 @@ public:
         }
         Result<port::AdminCall> call = call_(asked.request);
         if (!call) out.verdict = call.error();
+        if constexpr (requires { asked.request.settings; })
+            if (out.verdict)
+                out.verdict = reject_bare_tokens(asked.request.settings, asking.node.state().agreed.settings.tokens);
         if (out.verdict) out.for_node = std::move(*call);
         return out;
     }

@@ -8,11 +8,6 @@ namespace {
 
 constexpr View new_token_advice = "An administrator can create a token with `ashlar token create USER`";
 
-std::optional<TokenEntry> find_token(const kit::Names& entries, const std::string& hash) {
-    const auto at = std::ranges::lower_bound(entries, hash);
-    return at != entries.end() && at->starts_with(hash) ? TokenEntry::parse(*at) : std::nullopt;
-}
-
 WallTime expiry_of_token(const TokenEntry& token) {
     return WallTime{token.expires_s * 1'000'000};
 }

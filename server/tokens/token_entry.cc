@@ -89,6 +89,11 @@ std::vector<TokenEntry> parse_tokens(const kit::Names& entries) {
     return out;
 }
 
+std::optional<TokenEntry> find_token(const kit::Names& entries, const std::string& hash) {
+    const auto at = std::ranges::lower_bound(entries, hash);
+    return at != entries.end() && at->starts_with(hash) ? TokenEntry::parse(*at) : std::nullopt;
+}
+
 Result<void> check_token_edit(View text) {
     for (View entry : kit::comma_parts(text)) {
         if (entry.find_first_of("+-") == 0) entry.remove_prefix(1);

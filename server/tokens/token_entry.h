@@ -44,6 +44,8 @@ struct TokenEntry {
 
 /// Returns the well-formed entries of the setting.
 std::vector<TokenEntry> parse_tokens(const kit::Names& entries);
+/// Looks up a hash in the setting, whose entries are sorted.
+std::optional<TokenEntry> find_token(const kit::Names& entries, const std::string& hash);
 /// Checks a new value or an edit of the setting. The error does not quote the text, which might be a secret.
 Result<void> check_token_edit(View text);
 

@@ -201,15 +201,19 @@ class OneNode(WithTokens):
 
     def test_a_token_in_a_list_of_revocations_is_rejected_without_being_quoted(self):
         daemon = self.node()
-        token = self.create(daemon, "shop")
-        for count, entry in enumerate((token, "serial:" + token, "name:x, serial:" + token[7:]), 1):
+        token = "ashlar_00" + "5a" * 31  # As a serial number, it loses its leading zeros.
+        store_tokens(daemon, [token], "shop", DAY_S)
+        for entry, message, count in ((token, "a token instead of its ID", 1), ("serial:" + token[7:], "security.revoked has changed", 1),
+                                      ("name:x", "security.revoked has changed", 2)):
             daemon.settings["security.revoked"] = entry
             daemon.write_config()
             daemon.process.send_signal(signal.SIGHUP)
-            wait_until("the reload to fail", lambda: daemon.log().count("a token instead of its ID") == count)
-        del daemon.settings["security.revoked"]
-        daemon.write_config()
-        self.assertIn("in place of its ID", self.run_cli(daemon, "cluster", "alter", "--revoked=+serial:" + token[7:], code=1))
+            wait_until("the reload", lambda: daemon.log().count(message) == count)
+        self.assertIn("it revokes nothing", daemon.log())
+        for words in (["cluster", "alter", "--revoked=+serial:" + token[7:]], ["table", "grant", "default", token[7:], "read"],
+                      ["cert", "revoke", "--serial", token[7:], "--dir", self.workspace.file("no-ca")]):
+            self.assertIn("the digits of a token", self.run_cli(daemon, *words, code=1))
+        self.run_cli(daemon, "cluster", "alter", "--revoked=+serial:" + "7b" * 32)
         self.assert_stored_nowhere(token)
 
     def test_a_token_that_is_revoked_between_header_and_body_is_rejected(self):
@@ -311,6 +315,8 @@ class SeveralNodes(WithTokens):
         # A retry changes nothing, and waits for the confirmations again.
         wait_until("all confirmations", lambda: "all 4 nodes" in self.run_cli(first, "token", "revoke", id_of(token)))
         self.assertEqual(status_with(token, left), 401)
+        left.terminate()
+        self.assertNotIn("n4", self.run_cli(first, "token", "revoke", id_of(token)))
 
     def test_concurrent_operators_keep_each_others_changes_and_a_node_that_was_down_learns_of_a_revocation(self):
         cluster = Cluster(self.workspace, 3, **QUICK, **API).start()

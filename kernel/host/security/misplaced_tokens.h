@@ -4,16 +4,23 @@
 #include <strings.h>
 
 #include <algorithm>
+#include <cctype>
 #include <string>
+#include <vector>
 
 #include "ashlar/types.h"
-#include "kit/setting_text.h"
 
 namespace ashlar::host {
 
 /// Every secret begins with this prefix, by which people and secret scanners can recognise it.
 inline constexpr View token_prefix = "ashlar_";
 inline constexpr std::size_t token_secret_digits = 64;
+/// This many digits count as most of a token. It is more than a UUID or the serial number of a certificate has.
+inline constexpr std::size_t token_like_digits = 48;
+
+inline View leading_hex_digits(View text) {
+    return text.substr(0, text.find_first_not_of("0123456789abcdefABCDEF"));
+}
 
 /// Returns the first run of at least `least` hexadecimal digits after a token's prefix, or an empty view. Case is
 /// ignored, because it hides nothing.
@@ -22,28 +29,29 @@ inline View find_token_digits(View text, std::size_t least) {
         if (text[token_prefix.size() - 1] != '_' ||
             ::strncasecmp(text.data(), token_prefix.data(), token_prefix.size()) != 0)
             continue;
-        const View rest = text.substr(token_prefix.size());
-        const View digits = rest.substr(0, rest.find_first_not_of("0123456789abcdefABCDEF"));
+        const View digits = leading_hex_digits(text.substr(token_prefix.size()));
         if (digits.size() >= least) return digits;
     }
     return {};
 }
 
-/// Whether the text contains a token, or most of one. A name that merely ends in a UUID's 32 digits does not count.
+/// Whether the text contains a token, or most of one.
 inline bool contains_token(View text) {
-    return !find_token_digits(text, 48).empty();
+    return !find_token_digits(text, token_like_digits).empty();
 }
 
-/// Whether a list of revocations, or an addition to one, has a token where its ID belongs. That includes the digits of
-/// a token without their prefix, because the serial number of a certificate has at most 40 digits (RFC 5280) and the
-/// CLI writes a longer one in upper case.
-inline bool has_token_as_revocation(View list) {
-    constexpr View kind = "serial:";
-    return contains_token(list) || std::ranges::any_of(kit::comma_parts(list), [&](View entry) {
-               if (entry.starts_with('+')) entry.remove_prefix(1);
-               if (entry.starts_with(kind)) entry.remove_prefix(kind.size());
-               return entry.size() == token_secret_digits && entry.find_first_not_of("0123456789abcdef") == View::npos;
-           });
+/// Returns the token that each long run of digits would be, if it is a token that has lost its prefix, its case or, as
+/// a serial number does, its leading zeros. Such a run may just as well be a hash.
+inline std::vector<std::string> possible_bare_tokens(View text) {
+    std::vector<std::string> out;
+    while (!text.empty()) {
+        const View digits = leading_hex_digits(text);
+        text.remove_prefix(std::max<std::size_t>(digits.size(), 1));
+        if (digits.size() < token_like_digits || digits.size() > token_secret_digits) continue;
+        std::string& token = out.emplace_back(token_prefix).append(token_secret_digits - digits.size(), '0');
+        for (const char digit : digits) token += static_cast<char>(std::tolower(digit));
+    }
+    return out;
 }
 
 /// Replaces the digits of each token, even of one that has been cut short. Names of metrics are left alone.

@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 
+#include "host/security/misplaced_tokens.h"
 #include "host/startup/descriptor_shares.h"
 #include "kit/joined.h"
 #include "kit/text.h"
@@ -93,7 +94,8 @@ void ConfigReload::apply_settings(Read& again) {
             continue;
         }
         running_.config.take(entry.name, read.config);
-        changes.push_back(kit::text(entry.name, " is ", entry.text, " (was ", before, ")"));
+        const std::string change = kit::text(entry.name, " is ", entry.text, " (was ", before, ")");
+        changes.push_back(possible_bare_tokens(change).empty() ? redact_tokens(change) : entry.name + " has changed");
     }
     const std::string keys = handlers_.changed(std::move(again.keys));
     std::string taken = kit::joined(changes);

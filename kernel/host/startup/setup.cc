@@ -7,6 +7,7 @@
 #include "ashlar/partitioner.h"
 #include "host/config/config_sources.h"
 #include "host/plugins/plugin_module.h"
+#include "host/security/misplaced_tokens.h"
 #include "host/startup/memory_need.h"
 #include "host/startup/setup_check.h"
 #include "kit/hash.h"
@@ -107,6 +108,10 @@ Result<Setup> judged(const Written& written, PluginRegistry registry) {
         setup.warnings.push_back(
             kit::text("cluster.initial_size is ", founders,
                       ", so not all nodes can connect to this one: raise limits.peer_connections"));
+    if (!possible_bare_tokens(setup.config.section("security").text("revoked")).empty())
+        setup.warnings.emplace_back(
+            "security.revoked has an unusually long entry. If that is a token or a fingerprint, it revokes nothing: "
+            "use the token's ID or the certificate's serial number");
     mistakes += check_all(setup);
     if (mistakes.empty()) return setup;
     if (mistakes.back() == '\n') mistakes.pop_back();

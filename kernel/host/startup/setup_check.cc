@@ -179,7 +179,7 @@ void judge_values(Setup& setup, SetupCheck& judge) {
     if (const auto cores = parse_cores(node.text("cores")); !cores) judge.against("node.cores", cores.error().detail);
     if (auto window = parse_window(config.section("repair").text("window")); !window)
         judge.against("repair.window", window.error().detail);
-    judge.need(!has_token_as_revocation(config.section("security").text("revoked")), "security.revoked",
+    judge.need(!contains_token(config.section("security").text("revoked")), "security.revoked",
                "contains a token instead of its ID: write serial: followed by the ID that `ashlar token list` shows");
     const Settings& limits = config.section("limits");
     judge.need(limits.integer("siblings_warn") <= limits.integer("siblings_refuse"), "limits.siblings_warn",
