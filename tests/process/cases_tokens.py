@@ -316,6 +316,7 @@ class SeveralNodes(WithTokens):
         wait_until("all confirmations", lambda: "all 4 nodes" in self.run_cli(first, "token", "revoke", id_of(token)))
         self.assertEqual(status_with(token, left), 401)
         left.terminate()
+        first.wait_told("it is stopping")
         self.assertNotIn("n4", self.run_cli(first, "token", "revoke", id_of(token)))
 
     def test_concurrent_operators_keep_each_others_changes_and_a_node_that_was_down_learns_of_a_revocation(self):

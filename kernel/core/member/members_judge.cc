@@ -76,7 +76,8 @@ void Members::Impl::update_state(Peer& peer, Instant now) {
     if (state == peer.state) return;
     std::string why;
     if (state == PeerState::suspect || state == PeerState::down) why = reasons(*peer.record);
-    log_peer_event("state", peer.entry(),
+    // A stop has its own rate limit, so that it is logged even if the peer's state has just changed several times.
+    log_peer_event(peer.entry().stopping ? "stop" : "state", peer.entry(),
                    kit::text("is ", name_of(state), " (was ", name_of(peer.state), ")", why.empty() ? "" : ": ", why),
                    now, state == PeerState::down ? LogLevel::warn : LogLevel::info);
     if (state == PeerState::down) {

@@ -189,6 +189,20 @@ TEST(Liveness, ANodeThatSaysItStopsIsAvoidedAtOnce) {
     EXPECT_TRUE(cluster.until([&] { return down_at_all(cluster, 3, 3); }, promised));
 }
 
+TEST(Liveness, AStopIsLoggedEvenAfterTheNodeHasFlapped) {
+    GossipCluster cluster(56);
+    cluster.move_in_up_to(3);
+    cluster.run(seconds(10));
+    for (int flap = 0; flap < 2; ++flap) {
+        cluster.pause(3, seconds(8));
+        cluster.run(seconds(12));
+    }
+    ASSERT_EQ(cluster.at(1).lines_with("is alive (was suspect)").size(), 2u);
+    cluster.announce_stop(3);
+    cluster.run(seconds(1));
+    EXPECT_EQ(cluster.at(1).lines_with("it is stopping").size(), 1u);
+}
+
 TEST(Liveness, AFarewellDoesNotWaitForTheNextRound) {
     GossipCluster cluster(55);
     cluster.move_in_up_to(3);
