@@ -1,9 +1,9 @@
 #include "connection/session.h"
 
+#include "host/security/misplaced_tokens.h"
 #include "kit/quoted_name.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
-#include "host/security/misplaced_tokens.h"
 
 namespace ashlar::cli {
 

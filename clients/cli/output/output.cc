@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "common/signals.h"
-#include "output/columns.h"
 #include "host/security/misplaced_tokens.h"
+#include "output/columns.h"
 
 namespace ashlar::cli {
 namespace {
