@@ -3,7 +3,7 @@
 package ashlar
 
 const (
-	apiVersion           = 11
+	apiVersion           = 12
 	errorInvalidRequest  = 1
 	errorUnavailable     = 2
 	errorTimedOut        = 3

@@ -12,6 +12,8 @@
  *  - There are no enums, sets, unions, required fields or oneway calls. Keys and values are binary.
  *  - Consistency levels, sync modes and error codes are i32 constants.
  *
+ * Programs decide by an error's code and `reason`, and never by its message.
+ *
  * A node silently ignores fields that were added after its own API_VERSION, which `hello` reports.
  */
 
@@ -30,7 +32,7 @@ namespace rs ashlar_thrift
 namespace netstd Ashlar.Thrift
 
 /** Version of this contract: raised when a field or call is added. */
-const i32 API_VERSION = 11
+const i32 API_VERSION = 12
 
 /** The `status` of a successful response or batch item. */
 const i32 STATUS_OK = 1
@@ -95,6 +97,66 @@ const i32 ERROR_NOT_FOUND = 11
 /** The node is shutting down. Retry on another node. */
 const i32 ERROR_CLOSED = 12
 
+/**
+ * The reasons for errors, grouped by their code. An error that has none of these reasons reports the name of its code in
+ * lower case, such as "timed_out". Later releases may give such an error a more specific reason, so handle an unknown
+ * reason by its code.
+ *
+ * The first group has the code ERROR_INVALID_REQUEST. This reason means that the key and the value together exceed
+ * limits.entry_bytes.
+ */
+const string REASON_ENTRY_TOO_LARGE = "entry_too_large"
+/** The batch has too many items, or the request exceeds limits.frame_bytes. Split it. */
+const string REASON_REQUEST_TOO_LARGE = "request_too_large"
+/** The key has limits.siblings_refuse siblings. Read it, and write with the context. */
+const string REASON_TOO_MANY_SIBLINGS = "too_many_siblings"
+/** The key's siblings are too large to add another one. Read it, and write with the context. */
+const string REASON_SIBLINGS_TOO_LARGE = "siblings_too_large"
+/** By the node's clock, expires_us is in the past. */
+const string REASON_ALREADY_EXPIRED = "already_expired"
+/** The causal context is damaged, or belongs to another key or table. Read the key again. */
+const string REASON_INVALID_CONTEXT = "invalid_context"
+/** The table does not allow a put with neither a context nor overwrite. */
+const string REASON_BLIND_PUT = "blind_put"
+/** The table is read-only. */
+const string REASON_READ_ONLY = "read_only"
+/** The table is a mirror target, to which only its mirror may write. */
+const string REASON_MIRROR_TARGET = "mirror_target"
+/** The request is a CRDT operation, but the table stores plain values. */
+const string REASON_NOT_CRDT_TABLE = "not_crdt_table"
+/** The table is serial, so it accepts only the consistency level quorum. */
+const string REASON_QUORUM_REQUIRED = "quorum_required"
+/** The request_id was already used for a different write to this key. */
+const string REASON_REQUEST_ID_REUSED = "request_id_reused"
+/** A serial table has rejected a first attempt because its request_id is too old. Send it with a new ID. */
+const string REASON_REQUEST_ID_TOO_OLD = "request_id_too_old"
+/** A serial table cannot record the request_id, because its time is in the future. Resend it once that time has passed. */
+const string REASON_REQUEST_ID_AHEAD = "request_id_ahead"
+/**
+ * This attempt wrote nothing, because the nodes cannot tell whether an earlier attempt with the same request_id was
+ * applied. Read the key to find out.
+ */
+const string REASON_OUTCOME_UNKNOWN = "outcome_unknown"
+/** ERROR_OVERLOADED: the table's rate limit was reached, which applies at the other nodes too. */
+const string REASON_RATE_LIMITED = "rate_limited"
+/** ERROR_OVERLOADED: the response would be too large. Request fewer keys at a time. */
+const string REASON_RESPONSE_TOO_LARGE = "response_too_large"
+/**
+ * ERROR_NOT_AUTHORIZED: the connection's certificate, its CA or its user has been revoked. A new connection may succeed
+ * if it presents a renewed certificate.
+ */
+const string REASON_REVOKED = "revoked"
+/** ERROR_NOT_AUTHORIZED: the user lacks a permission. */
+const string REASON_PERMISSION_DENIED = "permission_denied"
+/** ERROR_NO_SPACE: the table has reached its quota. */
+const string REASON_QUOTA_EXCEEDED = "quota_exceeded"
+/** ERROR_CONFLICT: the mirror's target has been promoted, or the mirror's lease has ended. */
+const string REASON_MIRROR_FENCED = "mirror_fenced"
+/** ERROR_UNSUPPORTED: the request needs a serial table. */
+const string REASON_NOT_SERIAL_TABLE = "not_serial_table"
+/** ERROR_UNSUPPORTED, or ERROR_INVALID_REQUEST in a CRDT table: the table does not support touch. */
+const string REASON_TOUCH_UNSUPPORTED = "touch_unsupported"
+
 /** The consistency that a request achieved. Both responses and errors report it. */
 struct Achieved {
   /** The number of nodes that responded in time. */
@@ -149,6 +211,11 @@ exception StoreError {
   5: optional Achieved achieved
   /** True if the write may have been applied, or may still be. Older nodes omit this field; use retry_safe then. */
   6: optional bool may_have_landed
+  /**
+   * One of the REASON_* constants, or the name of the code. It is absent only if the error comes from a node before
+   * API_VERSION 12, which may also be one to which the request was forwarded.
+   */
+  7: optional string reason
 }
 
 /** How many replicas must respond: either a LEVEL_* constant, or `replicas` with LEVEL_COUNT or no level. */
@@ -175,11 +242,11 @@ struct RequestOptions {
   /** One of the SYNC_* constants; for writes only. */
   3: optional i32 sync
   /**
-   * 16 bytes that the client chooses to identify one write or one multi_put. A retry with the same ID is not applied a
-   * second time; docs/consistency.md says in which tables and for how long. A different write of the same key with the
-   * same ID is rejected by nodes that know the first.
-   * For a serial table, the first six bytes must be the time at which the ID was created, in milliseconds since 1970
-   * UTC, big-endian. The next two are the letters "ms", which tell the node to trust that time however old it is.
+   * 16 bytes that the client chooses to identify one write or one multi_put. "Retried writes" in docs/consistency.md
+   * says what happens to a retry with the same ID. A different write of the same key with the same ID is rejected by
+   * nodes that know the first.
+   * The first six bytes should be the time at which the ID was created, in milliseconds since 1970 UTC, big-endian, and
+   * the next two the letters "ms", which tell the node to trust that time however old it is.
    */
   4: optional binary request_id
   /**
@@ -188,9 +255,9 @@ struct RequestOptions {
    */
   5: optional string traceparent
   /**
-   * Set this on a retry if an earlier attempt with the same request_id may have arrived. A serial table then returns
-   * the result of that attempt, or fails with may_have_landed if it no longer knows it; it never applies the write
-   * twice. Other tables ignore this field.
+   * Set this on a retry if an earlier attempt with the same request_id may have arrived. The node then recognises the
+   * retry, finds that applying it does no harm, or fails with REASON_OUTCOME_UNKNOWN. Before API_VERSION 12, only serial
+   * tables used this field.
    */
   6: optional bool repeated
   /**
@@ -208,6 +275,17 @@ struct RequestOptions {
   9: optional i64 mirror_until_us
   /** With a mirror's put_if of its record: first make the table that the record names a mirror target. */
   10: optional bool mirror_protects
+  /**
+   * Marks a write or a `settle` in a serial table as the copy of a key from another table. The copy may reflect requests
+   * whose IDs are dated up to this time, in microseconds since 1970 UTC, so retries of those get an unknown outcome. Such
+   * a `settle` only records that time. This and the next field exist since API_VERSION 12.
+   */
+  11: optional i64 copied_until_us
+  /**
+   * Declares that the values of a put, put_if or multi_put are merged from siblings, or are copies of such values. Their
+   * limit is then HelloResponse.merged_bytes_max instead of entry_bytes_max.
+   */
+  12: optional bool merged_value
 }
 
 /** One version of a key's value. Several versions in a response are siblings: concurrent writes for the client to merge. */
@@ -226,6 +304,10 @@ struct VersionValue {
 struct HelloRequest {
   /** The name and version of the client library, as free text. `ashlar slow` shows its first 64 bytes. */
   1: optional string client
+  /**
+   * The API_VERSION for which the client was written. The requests of this connection keep the meaning that they had in
+   * that version. From version 7 on, the node relies on the client to mark its retries with RequestOptions.repeated.
+   */
   2: optional i32 api_version
 }
 /** The permissions that a user has on one table or on the cluster. */
@@ -263,6 +345,8 @@ struct HelloResponse {
   15: optional bool named_only
   /** Whether all tables are restricted, so that reads and writes require a grant. */
   16: optional bool tables_named_only
+  /** Like entry_bytes_max, for a write with RequestOptions.merged_value. Since API_VERSION 12. */
+  17: optional i32 merged_bytes_max
 }
 
 struct GetRequest {
@@ -404,6 +488,12 @@ struct MultiGetItem {
   7: optional string detail
   8: optional bool retry_safe
   9: optional i32 retry_after_ms
+  10: optional string reason
+  /**
+   * With RequestOptions.follower, if the key has no value but still has a tombstone: the time of the latest tombstone, in
+   * microseconds since 1970 UTC. Since API_VERSION 12.
+   */
+  11: optional i64 removed_us
 }
 /** What a mirror needs to know about its source or its target, according to the node that responds. */
 struct MirrorState {
@@ -457,6 +547,7 @@ struct MultiPutItem {
   7: optional bool retry_safe
   8: optional i32 retry_after_ms
   9: optional bool may_have_landed
+  10: optional string reason
 }
 struct MultiPutResponse {
   1: i32 status
@@ -650,16 +741,19 @@ struct IncrementRequest {
   /** Inclusive bounds on the result. */
   4: optional i64 min
   5: optional i64 max
-  /**
-   * The TTL in seconds if this call creates the key, as in PutRequest. An existing key keeps its expiry time. Since
-   * API_VERSION 11, an existing number without one gets this TTL, even if the result would be out of bounds.
-   */
+  /** The TTL in seconds if this call creates the key, as in PutRequest. An existing key keeps its expiry time. */
   6: optional i64 ttl_s
   /** Do not create a missing key. */
   7: optional bool only_existing
   8: optional RequestOptions options
   /** Like ttl_s, in milliseconds, as in PutRequest. */
   9: optional i64 ttl_ms
+  /**
+   * Also give the TTL to an existing number that has no expiry time, even if the result would be out of bounds. Since
+   * API_VERSION 12. API_VERSION 11 always did so, and therefore this field is implied if the client has stated that
+   * version in `hello`, or has stated none and sets ttl_ms.
+   */
+  10: optional bool adds_ttl
 }
 struct IncrementResponse {
   1: i32 status
