@@ -183,6 +183,13 @@ struct StatusResponse {
   24: optional string cluster_id
   /** At most 1,024 certificates, if StatusRequest.clients was set. */
   25: optional list<ClientCertificate> clients
+  /**
+   * True if this node has left the cluster or was replaced. A node that is still handing over its data has not left yet.
+   * Nodes before 0.16.0 send neither this nor the next field.
+   */
+  26: optional bool removed
+  /** The name of the replicator plugin in use, which may differ from the configured one. */
+  27: optional string replicator
 }
 
 struct ReplicationEntry {
@@ -1028,6 +1035,8 @@ struct CheckedMember {
   7: string machine
   /** Why the node cannot be relied on now, such as "is down". Empty if it can. */
   8: string trouble
+  /** Whether the node is down. Nodes before 0.16.0 do not send this. */
+  9: optional bool down
 }
 struct CheckStopResponse {
   1: i32 status
@@ -1041,6 +1050,13 @@ struct CheckStopResponse {
   5: list<CheckedMember> members
   /** The reasons that are worth waiting for, even if another one is lasting. Nodes before 0.12.0 do not send this. */
   6: optional list<string> passing_reasons
+  /**
+   * True if a node to be stopped holds data only in memory, and a replica from which it would be rebuilt is unhealthy.
+   * The node may then have the last copy. Nodes before 0.16.0 send neither this nor the next field.
+   */
+  7: optional bool only_in_memory
+  /** The names of the unhealthy members whose replicas the reasons refer to. */
+  8: optional list<string> missed_members
 }
 
 service AshlarAdmin {

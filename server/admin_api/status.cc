@@ -96,6 +96,8 @@ Result<void> fill_status(const Asking& asking, const thrift::StatusRequest& aske
     status.epoch = static_cast<std::int64_t>(facts.epoch.value);
     status.uptime_s = facts.uptime_s;
     status.state = facts.state;
+    status.__set_removed(facts.is_removed);
+    status.__set_replicator(facts.replicator);
     status.incarnation = static_cast<std::int32_t>(facts.incarnation);
     for (std::size_t i = 0; i < facts.ring->members.size(); ++i) {
         const Member& from = facts.ring->members[i];
@@ -193,6 +195,8 @@ void fill_stop_report(const StopReport& report, thrift::CheckStopResponse& answe
     answer.reasons = report.reasons;
     answer.lasting = report.lasting;
     answer.__set_passing_reasons(report.passing_reasons);
+    answer.__set_only_in_memory(report.only_in_memory);
+    answer.__set_missed_members({report.missed_members.begin(), report.missed_members.end()});
     answer.notes = report.notes;
     for (const StopReport::Member& from : report.members) {
         thrift::CheckedMember& member = answer.members.emplace_back();
@@ -204,6 +208,7 @@ void fill_stop_report(const StopReport& report, thrift::CheckStopResponse& answe
         member.rack = from.rack;
         member.machine = from.machine;
         member.trouble = from.trouble;
+        member.__set_down(from.is_down);
     }
 }
 

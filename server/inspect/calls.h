@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -59,12 +60,15 @@ struct StopReport {
         std::uint32_t incarnation = 0;
         std::string name{}, clients_at{}, datacentre{}, rack{}, machine{};
         std::string trouble{};  ///< Why the member is unreliable now, such as "is down", or empty.
+        bool is_down = false;
     };
     std::vector<std::string> reasons;  ///< Why the nodes must not be stopped. Empty if stopping is safe.
     bool lasting = false;              ///< At least one reason would hold even if all members were healthy.
     std::vector<std::string> notes;
     std::vector<Member> members;                 ///< Sorted by name.
     std::vector<std::string> passing_reasons{};  ///< The reasons that can clear without an operator.
+    bool only_in_memory = false;                 ///< A node to be stopped may hold the last copy of some data.
+    std::set<std::string> missed_members{};      ///< The unhealthy members whose replicas the reasons refer to.
 };
 
 }  // namespace ashlar::server

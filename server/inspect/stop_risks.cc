@@ -81,6 +81,7 @@ struct Shortfall {
     Need need;
     std::uint32_t remaining = 0;
     std::vector<std::string> troubles;  ///< Why the replicas that would keep running cannot be relied on.
+    std::vector<std::string> names;     ///< The members that have those troubles.
 };
 
 /// The first permanent shortfall that was found, and the first that will end once unhealthy replicas recover.
@@ -147,10 +148,12 @@ private:
         if (!has_target || reliable >= need.count) return;
         std::optional<Shortfall>& found = reliable + unreliable_.size() < need.count ? found_.lasting : found_.passing;
         if (found) return;
-        found = Shortfall{need, reliable, {}};
-        for (const SurveyedMember* member : unreliable_)
+        found = Shortfall{need, reliable, {}, {}};
+        for (const SurveyedMember* member : unreliable_) {
+            if (member != nullptr) found->names.push_back(member->about.name);
             found->troubles.push_back(member == nullptr ? "a replica was force-removed"
                                                         : member->about.name + " " + member->about.trouble);
+        }
     }
 
     const MemberIndex& index_;
@@ -186,8 +189,12 @@ void add_table_reasons(const MemberIndex& index, tables::Catalogue& catalogue, c
         const Consistency write = catalogue.is_serial(table) ? majority : table.write;
         const auto [at, is_new] = checked.try_emplace({&placement, read.level, read.count, write.level, write.count});
         if (is_new) at->second = QuorumCheck(index, placement, catalogue.topology().moves()).of(read, write);
-        if (const auto& found = at->second.lasting) lasting[shortfall_text(*found)].push_back(table.name);
-        if (const auto& found = at->second.passing) passing[shortfall_text(*found)].push_back(table.name);
+        const auto note = [&](const Shortfall& found, auto& into) {
+            into[shortfall_text(found)].push_back(table.name);
+            report.missed_members.insert(found.names.begin(), found.names.end());
+        };
+        if (at->second.lasting) note(*at->second.lasting, lasting);
+        if (at->second.passing) note(*at->second.passing, passing);
     }
     const auto sentence = [](const std::string& reason, const std::vector<std::string>& tables) {
         return kit::text(tables.size() == 1 ? "table " : "tables ", kit::joined(tables),
@@ -258,11 +265,14 @@ void add_rebuild_reasons(const std::vector<SurveyedMember>& members, const Membe
             token = last;
         }
     }
-    for (const auto& [name, trouble] : troubles)
+    report.only_in_memory = !troubles.empty();
+    for (const auto& [name, trouble] : troubles) {
+        report.missed_members.insert(name);
         add_passing_reason(
             kit::text("the data is held only in memory, and rebuilding it needs all other replicas, but ", name, " ",
                       trouble),
             report);
+    }
 }
 
 }  // namespace
@@ -283,7 +293,7 @@ StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& c
         remaining += !member.is_target && member.source >= Source::gossip ? 1 : 0;
         older += member.source == Source::gossip ? 1 : 0;
         untested += !member.is_target && member.source == Source::response && !member.tests_disk ? 1 : 0;
-        report.members.push_back(member.about);
+        report.members.emplace_back(member.about).is_down = member.source == Source::down;
     }
     if (2 * remaining <= members.size() && report.reasons.empty())
         report.notes.push_back(kit::text("only ", remaining, " of ", members.size(),

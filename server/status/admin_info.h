@@ -103,6 +103,8 @@ struct StatusFacts {
     SecurityStatus security;
     std::vector<CapacityAdvice> capacity;                     ///< One for each data centre.
     std::optional<std::vector<ClientCertificate>> clients{};  ///< Set only on request.
+    bool is_removed = false;                                  ///< This node has left the cluster or was replaced.
+    std::string replicator{};                                 ///< The name of the replicator in use.
     // The fields below are used only for monitoring.
     std::vector<std::string> refused_tables;  ///< Tables with keys that are unavailable at the default levels.
     std::size_t requests_in_flight = 0;

@@ -8,6 +8,7 @@
 #include "host/plugins/plugin_module.h"
 #include "kit/joined.h"
 #include "kit/text.h"
+#include "node/first_start.h"
 #include "node/interfaces.h"
 #include "server/inspect/refused_requests.h"
 #include "server/mirrors/lag_watch.h"
@@ -279,6 +280,9 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     out.ring = &at.node->ring();
     out.addresses = addresses_of(*at.node);
     out.state = state_of(facts);
+    out.is_removed =
+        out.epoch.value != 0 && state.agreed.member(state.node) == nullptr && !state.agreed.has_lost(state.node);
+    out.replicator = node::replicator_of(state, at.setup.config.section("replicator").text("use"));
     out.nodes = nodes_of(facts, at.node->ring(), state.node, at.clock.now().steady);
     add_ring_machines(state.agreed, out.nodes);
     out.problem = facts.problem.empty() ? waiting_for(at, facts) : facts.problem;

@@ -35,6 +35,9 @@ TEST(StopCheck, AMinorityOfTheReplicasCanBeStopped) {
     EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
     const server::StopReport report = stop_report(cluster, 1, {2, 3});
     EXPECT_FALSE(report.lasting);
+    EXPECT_EQ(report.missed_members, std::set<std::string>{"node 5"});
+    EXPECT_TRUE(report.members.back().is_down);
+    EXPECT_FALSE(report.members.front().is_down);
     EXPECT_EQ(
         kit::joined(report.reasons),
         "table default would have no quorum: some keys need 3 of 5 replicas, but only 2 would remain (node 5 is down)");
