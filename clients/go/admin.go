@@ -82,7 +82,7 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 				tries = append(tries, Try{port.address, bad.detail})
 				landed = landed || bad.landed
 				if !bad.code.passing() {
-					return false, &Error{Code: bad.code, Tries: tries[:len(tries)-1], kind: ErrRejected, why: bad.detail}
+					return false, &Error{Code: bad.code, reason: bad.reason, Tries: tries[:len(tries)-1], kind: ErrRejected, why: bad.detail}
 				}
 			} else {
 				tries = append(tries, Try{port.address, reason(why)})

@@ -38,6 +38,7 @@ type found struct {
 // failure is an error that a node has returned, decoded from the Thrift struct StoreError.
 type failure struct {
 	code    Code
+	reason  Reason
 	detail  string
 	safe    bool
 	afterMs int
@@ -171,18 +172,18 @@ func (r *reader) entry() (f found) {
 }
 
 // itemLayout has the Thrift field IDs of a MultiGetItem, a MultiPutItem or a StoreError.
-type itemLayout struct{ status, key, versions, context, code, detail, safe, after, landed, achieved int }
+type itemLayout struct{ status, key, versions, context, code, reason, detail, safe, after, landed, achieved int }
 
 var (
 	gotItem = itemLayout{status: multiGetItemStatus, key: multiGetItemKey, versions: multiGetItemValues, context: multiGetItemContext,
 		code: multiGetItemErrorCode, detail: multiGetItemDetail, safe: multiGetItemRetrySafe, after: multiGetItemRetryAfterMs,
-		achieved: multiGetItemAchieved}
+		achieved: multiGetItemAchieved, reason: multiGetItemReason}
 	writtenItem = itemLayout{status: multiPutItemStatus, key: multiPutItemKey, context: multiPutItemContext, code: multiPutItemErrorCode,
 		detail: multiPutItemDetail, safe: multiPutItemRetrySafe, after: multiPutItemRetryAfterMs, landed: multiPutItemMayHaveLanded,
-		achieved: multiPutItemAchieved}
+		achieved: multiPutItemAchieved, reason: multiPutItemReason}
 	// A StoreError has no status field, because it always describes a failure.
 	storeError = itemLayout{code: storeErrorErrorCode, detail: storeErrorDetail, safe: storeErrorRetrySafe, after: storeErrorRetryAfterMs,
-		landed: storeErrorMayHaveLanded, achieved: storeErrorAchieved}
+		landed: storeErrorMayHaveLanded, achieved: storeErrorAchieved, reason: storeErrorReason}
 )
 
 func (r *reader) item(at *itemLayout) (f found) {
@@ -205,6 +206,8 @@ func (r *reader) item(at *itemLayout) (f found) {
 			f.context = r.bytes()
 		case at.code:
 			bad.code = Code(r.i32())
+		case at.reason:
+			bad.reason = Reason(r.text())
 		case at.detail:
 			bad.detail = r.text()
 		case at.safe:
@@ -224,6 +227,9 @@ func (r *reader) item(at *itemLayout) (f found) {
 		}
 	}
 	bad.landed = landed == 1 || landed < 0 && !bad.safe // Nodes before 0.3.0 do not report may_have_landed.
+	if bad.reason == "" {
+		bad.reason = reasonOfOlderNode(&bad)
+	}
 	return f
 }
 

@@ -93,6 +93,7 @@ const (
 	incrementRequestTtlS    = 6
 	incrementRequestOptions = 8
 	incrementRequestTtlMs   = 9
+	incrementRequestAddsTtl = 10
 
 	incrementResponseOutcome     = 2
 	incrementResponseValue       = 3
@@ -108,6 +109,7 @@ const (
 	multiGetItemDetail       = 7
 	multiGetItemRetrySafe    = 8
 	multiGetItemRetryAfterMs = 9
+	multiGetItemReason       = 10
 
 	multiGetRequestKeys    = 2
 	multiGetRequestOptions = 3
@@ -123,6 +125,7 @@ const (
 	multiPutItemRetrySafe     = 7
 	multiPutItemRetryAfterMs  = 8
 	multiPutItemMayHaveLanded = 9
+	multiPutItemReason        = 10
 
 	multiPutRequestItems   = 2
 	multiPutRequestOptions = 3
@@ -232,6 +235,7 @@ const (
 	storeErrorRetryAfterMs  = 4
 	storeErrorAchieved      = 5
 	storeErrorMayHaveLanded = 6
+	storeErrorReason        = 7
 
 	versionValueValue     = 1
 	versionValueWrittenUs = 2

@@ -56,8 +56,8 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, expiry
 	}
 	out, unsure, err := send()
 	if expiry.isOver(err) {
-		// The node rejected the expiry time as past, so retry with the shortest TTL. A serial table also returns this error if the request ID is
-		// too old, so in such a table the retry uses the value's remaining TTL.
+		// The node rejected the expiry time as past, so retry with the shortest TTL. A serial table may instead have rejected the request ID,
+		// so in such a table the retry uses the value's remaining TTL.
 		left := int64(math.Ceil(time.Until(expiry.end.time()).Seconds()))
 		if expiry = lastSecond; t.isSerial() && left > 1 {
 			expiry = span{seconds: left}
@@ -86,7 +86,7 @@ func (t *Table[T]) onlySerial(l *limit, call, key string) error {
 	if out, err := t.readContext(l, key); err != nil || out.serial {
 		return err
 	}
-	return &Error{Code: CodeUnsupported, kind: ErrRejected, why: call + " requires a serial table, and " + t.name +
+	return &Error{Code: CodeUnsupported, reason: ReasonNotSerialTable, kind: ErrRejected, why: call + " requires a serial table, and " + t.name +
 		" is not one: create one with `ashlar table create NAME --resolver serial`"}
 }
 

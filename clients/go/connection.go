@@ -10,7 +10,6 @@ import (
 	"io"
 	"math"
 	"net"
-	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -87,8 +86,7 @@ func (c *connection) ask(ctx context.Context, until time.Time, good func(r *read
 	}
 	c.used = time.Now()
 	bad, err := answer(frame, c.number, good)
-	// Only the text distinguishes a revoked certificate from a missing permission.
-	c.isRevoked = bad != nil && bad.code == CodeNotAuthorized && strings.Contains(bad.detail, " been revoked")
+	c.isRevoked = bad != nil && bad.reason == ReasonRevoked
 	return bad, err
 }
 

@@ -146,7 +146,7 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 		s.leave(n)
 		d.asked, d.knownFirst, d.after = s.asked, s.knownFirst, bad.wait
 	}
-	return found{}, &Error{Code: bad.code, Tries: []Try{{n.address, bad.why}}, kind: kindOf(bad.code, false), why: "the request failed"}
+	return found{}, &Error{Code: bad.code, reason: bad.reason, Tries: []Try{{n.address, bad.why}}, kind: kindOf(bad.code, false), why: "the request failed"}
 }
 
 // moveOn switches away from a node that responds but makes no progress. That node is avoided until all other nodes have also failed to make

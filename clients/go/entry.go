@@ -78,10 +78,10 @@ func (s span) until() lifetime {
 	return s.end
 }
 
-// isOver reports whether the node may have rejected the write because the expiry time has already passed by the node's clock.
+// isOver reports whether the node has rejected the expiry time as past, or a serial table the request ID as too old.
 func (s span) isOver(err error) bool {
 	known, is := err.(*Error)
-	return is && s.end > 0 && known.kind == ErrRejected && known.Code == CodeInvalidRequest
+	return is && s.end > 0 && known.kind == ErrRejected && (known.reason == ReasonAlreadyExpired || known.reason == ReasonRequestIDTooOld)
 }
 
 // expires encodes the request field expires_us if the new value keeps the expiry time of the value that it replaces.

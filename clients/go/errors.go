@@ -60,6 +60,42 @@ func (c Code) later() bool     { return c == CodeUnavailable || c == CodeTimedOu
 func (c Code) elsewhere() bool { return c == CodeIO || c == CodeCorrupt || c == CodeClosed }
 func (c Code) passing() bool   { return c.later() || c.elsewhere() }
 
+var codeNames = map[Code]Reason{
+	CodeInvalidRequest: "invalid_request", CodeUnavailable: "unavailable", CodeTimedOut: "timed_out", CodeOverloaded: "overloaded",
+	CodeNotAuthorized: "not_authorized", CodeNoSpace: "no_space", CodeIO: "io", CodeCorrupt: "corrupt", CodeConflict: "conflict",
+	CodeUnsupported: "unsupported", CodeNotFound: "not_found", CodeClosed: "closed",
+}
+
+// Reason is the stable name of an error's cause. Later releases may add reasons, so handle an unknown one by its Code.
+type Reason string
+
+// reasonOfOlderNode derives the reason for an error from a node before 0.16.0, which sends none. No other function may look at a message.
+func reasonOfOlderNode(bad *failure) Reason {
+	says := func(phrase string) bool { return strings.Contains(bad.detail, phrase) }
+	switch {
+	case bad.code == CodeNotAuthorized && says(" been revoked"):
+		return ReasonRevoked
+	case bad.code != CodeInvalidRequest:
+	case bad.landed:
+		return ReasonOutcomeUnknown
+	case says("limits.siblings_refuse"):
+		return ReasonTooManySiblings
+	case says("blind puts"):
+		return ReasonBlindPut
+	case says(" siblings"):
+		return ReasonSiblingsTooLarge
+	case says("limits.entry_bytes"):
+		return ReasonEntryTooLarge
+	case says("expires_us"):
+		return ReasonAlreadyExpired
+	case says("every request needs a majority"):
+		return ReasonQuorumRequired
+	case says("with a new"):
+		return ReasonRequestIDTooOld
+	}
+	return ""
+}
+
 // A Try is one node that was tried, with its error.
 type Try struct{ Node, Why string }
 
@@ -74,10 +110,19 @@ type Error struct {
 	// ExpiresIn is the key's remaining TTL if the error is ErrOutOfBounds. See Counted.ExpiresIn.
 	ExpiresIn time.Duration
 
-	kind   error // one of the Err variables
+	kind   error  // one of the Err variables
+	reason Reason // empty if the code says it all
 	why    string
 	cause  error                                // context.Canceled or context.DeadlineExceeded
 	settle func(context.Context) (found, error) // asks whether the write was applied; set only for a single-key write to a serial table
+}
+
+// Reason returns one of the Reason constants, or else the name of the code, such as "timed_out". It is empty if there is no code.
+func (e *Error) Reason() Reason {
+	if e.reason == "" {
+		return codeNames[e.Code]
+	}
+	return e.reason
 }
 
 func (e *Error) Error() string {
@@ -136,15 +181,18 @@ func ErrorType(err error) string {
 	return "_OTHER"
 }
 
-func rejected(format string, values ...any) error {
-	return &Error{Code: CodeInvalidRequest, kind: ErrRejected, why: fmt.Sprintf(format, values...)}
+func rejected(format string, values ...any) error { return rejectedAs("", format, values...) }
+
+func rejectedAs(reason Reason, format string, values ...any) error {
+	return &Error{Code: CodeInvalidRequest, reason: reason, kind: ErrRejected, why: fmt.Sprintf(format, values...)}
 }
 
-// isCrowded reports whether a write was rejected because the key has too many siblings, which others wrote after this client's read. The
-// write can succeed after a new read, whose causal context covers those siblings.
+// isCrowded reports whether a write was rejected because the key takes no further sibling. The write can succeed after a new read, whose
+// causal context covers the existing ones.
 func isCrowded(err error) bool {
 	known, is := err.(*Error)
-	return is && known.kind == ErrRejected && known.Code == CodeInvalidRequest && strings.Contains(known.Error(), " siblings")
+	return is && known.kind == ErrRejected &&
+		(known.reason == ReasonTooManySiblings || known.reason == ReasonSiblingsTooLarge || known.reason == ReasonBlindPut)
 }
 
 // isWriteRefused reports whether a write was definitely refused for a lasting reason, such as a read-only table, a missing permission or a

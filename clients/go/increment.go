@@ -125,6 +125,9 @@ func (t *Table[T]) IncrementWithExpiry(ctx context.Context, key string, by int64
 	}
 	q := t.request("increment", key, incrementRequestOptions, in.write)
 	q.write = true
+	if in.expiry.seconds > 0 {
+		q.after = func(w *writer) { w.flag(incrementRequestAddsTtl) }
+	}
 	out, _, err := t.caller.send(l, q)
 	if unknown, is := err.(*Error); is && unknown.settle != nil && unknown.Code == CodeUnsupported {
 		return settleUnsupported(l, unknown)

@@ -119,7 +119,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			}
 			bad := *one.failure
 			unsure[place] = unsure[place] || lost || q.write && bad.landed
-			failed[items[place].key] = &Error{Code: bad.code, kind: kindOf(bad.code, unsure[place]), why: bad.detail}
+			failed[items[place].key] = &Error{Code: bad.code, reason: bad.reason, kind: kindOf(bad.code, unsure[place]), why: bad.detail}
 			if bad.code.passing() && !(unsure[place] && t.caller.unsafe(q) != "") {
 				again = append(again, place)
 				if told := time.Duration(bad.afterMs) * time.Millisecond; told > wait {
@@ -174,7 +174,7 @@ func summary(failed map[string]error, all int) error {
 			}
 		}
 	}
-	return &Error{Code: worst.Code, Tries: worst.Tries, Failed: failed, kind: worst.kind, cause: cause,
+	return &Error{Code: worst.Code, reason: worst.reason, Tries: worst.Tries, Failed: failed, kind: worst.kind, cause: cause,
 		why: fmt.Sprintf("%d of %d keys failed (see Error.Failed), for example: %s", len(failed), all, worst.why)}
 }
 

@@ -59,9 +59,9 @@ func (t *memoryTable) isUnchanged(cell *memoryCell, context []byte) bool {
 
 func (t *memoryTable) touch(key string, cell *memoryCell, ttlUs int64) error {
 	if t.resolver == crdt {
-		return rejected("a CRDT table does not support touch, because CRDTs never expire")
+		return rejectedAs(ReasonTouchUnsupported, "a CRDT table does not support touch, because CRDTs never expire")
 	} else if t.resolver == serial {
-		return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "a serial table does not support touch"}
+		return &Error{Code: CodeUnsupported, reason: ReasonTouchUnsupported, kind: ErrRejected, why: "a serial table does not support touch"}
 	}
 	now, isDue := time.Now().UnixMicro(), false
 	for _, one := range cell.alive() {
@@ -197,7 +197,7 @@ func (m *memory) answer(call string, level Consistency, wanted map[int]any) (out
 	if call == "changes" {
 		return t.changes(wanted)
 	} else if call != "scan" && t.resolver == serial && level != (Consistency{}) && level != Quorum {
-		return out, rejected("a serial table needs a majority for every request: leave out the consistency level, or use quorum")
+		return out, rejectedAs(ReasonQuorumRequired, "a serial table needs a majority for every request: leave out the consistency level, or use quorum")
 	}
 	switch call {
 	case "scan":
@@ -215,7 +215,7 @@ func (m *memory) answer(call string, level Consistency, wanted map[int]any) (out
 			}
 			answer, err := m.one(t, strings.TrimPrefix(call, "multi_"), item)
 			if err != nil {
-				answer.failure = &failure{code: CodeInvalidRequest, detail: err.(*Error).why, safe: true}
+				answer.failure = &failure{code: CodeInvalidRequest, reason: err.(*Error).reason, detail: err.(*Error).why, safe: true}
 			}
 			out.items = append(out.items, answer)
 		}
@@ -235,7 +235,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 	if len(key) == 0 {
 		return out, rejected("the key must not be empty")
 	} else if size := len(key) + len(value); size > m.entryBytes {
-		return out, rejected("key and value have %d bytes together, over the limit of %d (limits.entry_bytes): "+
+		return out, rejectedAs(ReasonEntryTooLarge, "key and value have %d bytes together, over the limit of %d (limits.entry_bytes): "+
 			"if your nodes allow more, open memory://?entry_bytes=N", size, m.entryBytes)
 	}
 	cell := t.cell(string(key))
@@ -257,7 +257,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 		if t.resolver == crdt && bytes.HasPrefix(value, []byte("\xcdcrdt\x01")) {
 			return m.operate(cell, value[6:])
 		} else if wanted[putRequestOperation] == true {
-			return out, rejected("this is not a CRDT table: create one with CreateTable and the resolver crdt")
+			return out, rejectedAs(ReasonNotCRDTTable, "this is not a CRDT table: create one with CreateTable and the resolver crdt")
 		}
 		context, _ := wanted[putRequestContext].([]byte)
 		var end int64
@@ -300,7 +300,7 @@ func (m *memory) now() int64 {
 func (t *memoryTable) end(ttl, ttlMs, expires any) (int64, error) {
 	now := time.Now().UnixMicro()
 	if end, isSet := expires.(int64); isSet && end <= now {
-		return 0, rejected("expires_us is in the past")
+		return 0, rejectedAs(ReasonAlreadyExpired, "expires_us is in the past")
 	} else if isSet {
 		return end, nil
 	}
@@ -328,7 +328,8 @@ func (m *memory) write(t *memoryTable, cell *memoryCell, context []byte, made me
 	if !t.hasSiblings() {
 		context = cell.context()
 	} else if count := len(cell.alive()); sawNothing(context) && count >= siblingsMax {
-		return nil, rejected("the key has %d siblings, the limit is %d (limits.siblings_refuse): read it and write with the context of the read",
+		return nil, rejectedAs(ReasonTooManySiblings,
+			"the key has %d siblings, the limit is %d (limits.siblings_refuse): read it and write with the context of the read",
 			count, siblingsMax)
 	}
 	made.written = m.now()

@@ -18,9 +18,7 @@ func (m *memory) increment(t *memoryTable, cell *memoryCell, wanted map[int]any)
 		if err != nil || strconv.FormatInt(value, 10) != string(held.value) {
 			return found{outcome: incrementNotANumber}, nil
 		}
-		// An existing counter without an expiry time gets the TTL of this increment, if it has one, but never the table's default TTL.
-		ttl, _ := wanted[incrementRequestTtlS].(int64)
-		if gainsExpiry = held.expires == 0 && ttl > 0; !gainsExpiry {
+		if gainsExpiry = held.expires == 0 && wanted[incrementRequestAddsTtl] == true; !gainsExpiry {
 			end = held.expires
 		}
 	}

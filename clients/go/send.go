@@ -25,6 +25,7 @@ type sending struct {
 type setback struct {
 	lost      *lost // nil if the node has responded
 	code      Code  // 0 if the node returned no error code
+	reason    Reason
 	why       string
 	wait      time.Duration // the pause before the next attempt
 	throttled bool          // whether the node is healthy but overloaded, and has said when to retry
@@ -137,9 +138,10 @@ func (s *sending) setback(refusal *failure, fault *lost) *setback {
 	}
 	if refusal != nil {
 		bad.code, bad.why, bad.wait = refusal.code, refusal.detail, time.Duration(refusal.afterMs)*time.Millisecond
+		bad.reason = refusal.reason
 		bad.throttled = fault == nil && bad.code == CodeOverloaded && bad.wait > 0
 		if bad.code == CodeNotFound && s.isNew(s.q.table) {
-			bad.code = CodeUnavailable
+			bad.code, bad.reason = CodeUnavailable, ""
 		}
 	}
 	return bad
@@ -264,7 +266,7 @@ func (s *sending) failure(why string, last *setback) error {
 	if cause == nil && s.l.left() <= last.wait {
 		cause = context.DeadlineExceeded
 	}
-	out := &Error{Code: last.code, Tries: s.tries, kind: kindOf(last.code, s.unsure), why: why, cause: cause}
+	out := &Error{Code: last.code, reason: last.reason, Tries: s.tries, kind: kindOf(last.code, s.unsure), why: why, cause: cause}
 	if s.unsure && s.settles() {
 		out.settle = s.settler(s.q)
 	}

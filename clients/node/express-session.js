@@ -64,11 +64,11 @@ function unlessOurs(why) {
 }
 
 /**
- * Whether the nodes have rejected a record as invalid, as they do if it is too large. After a lost response, the rejection of the retry
- * arrives as OutcomeUnknown.
+ * Whether the nodes have rejected a record as too large. After a lost response, the rejection of the retry arrives as
+ * OutcomeUnknown.
  * @param {any} why
  */
-const isInvalid = why => why instanceof AshlarError && why.code === CODES.INVALID_REQUEST
+const isTooLarge = why => why instanceof AshlarError && ['entry_too_large', 'request_too_large', 'siblings_too_large'].includes(why.reason)
 
 /** @param {any} entry @returns {boolean} */
 const isLive = entry => Boolean(entry.value?.keys) && (entry.value.until ?? Infinity) > Date.now()
@@ -134,7 +134,7 @@ function sessionStore(session, options = {}) {
         return await table.save(entry, { ttl: secondsOf(life * SPARE) })
       } catch (why) {
         entry.value = there
-        if (!isInvalid(why)) throw why
+        if (!isTooLarge(why)) throw why
         rejection = why
       }
     }
@@ -256,7 +256,7 @@ function sessionStore(session, options = {}) {
     } catch (why) {
       // The old session has already ended. If the new session is too large, save at least the keys that were copied from the old session.
       const kept = Object.fromEntries(['cookie', ...carried].map(key => [key, data[key]]))
-      if (carried.length && (why instanceof Rejected || isInvalid(why))) await save(id, kept, true, carried).catch(unlessOurs)
+      if (carried.length && (why instanceof Rejected || isTooLarge(why))) await save(id, kept, true, carried).catch(unlessOurs)
       throw why
     }
   }

@@ -410,14 +410,24 @@ export const CODES: {
   readonly CLOSED: 12
 }
 
+/**
+ * The stable name of an error's cause, as ashlar.thrift describes it. An error without a specific reason has the name of its code, or ''
+ * if it has no code. Later releases may add reasons, so handle an unknown one by its code.
+ */
+export type Reason = 'entry_too_large' | 'request_too_large' | 'too_many_siblings' | 'siblings_too_large' | 'already_expired' | 'invalid_context' |
+  'blind_put' | 'read_only' | 'mirror_target' | 'not_crdt_table' | 'quorum_required' | 'request_id_reused' | 'request_id_too_old' |
+  'request_id_ahead' | 'outcome_unknown' | 'rate_limited' | 'response_too_large' | 'revoked' | 'permission_denied' | 'quota_exceeded' |
+  'mirror_fenced' | 'not_serial_table' | 'touch_unsupported' | Lowercase<keyof typeof CODES> | (string & {})
+
 /** The base class of the library's errors. Their messages never contain keys or stored values. */
 export class AshlarError extends Error {
   /** One of `CODES`. */
   readonly code: number
+  readonly reason: Reason
   /** Each node that was tried, with its error. */
   readonly tries: { node: string, why: string }[]
   /** After a batch call, the keys that failed and their errors. */
-  readonly failed?: { key: string, keyBytes: Bytes, code: number, why: string }[] | undefined
+  readonly failed?: { key: string, keyBytes: Bytes, code: number, reason: Reason, why: string }[] | undefined
 }
 
 /** The request was refused, and retrying it unchanged will not help. */

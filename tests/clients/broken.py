@@ -22,6 +22,7 @@ ASYNC = ("", "", "")
 Patch = tuple[str, str, str]
 
 ANY_NUMBER = ("_codec.py", ' or _whole(data[named:named + 4], "big") != number', "")
+IGNORES_REASONS = ("_codec.py", 'bad.get(api.STORE_ERROR_REASON, b"")', 'b""')
 KEPT_AFTER_A_FAULT = ("_sockets.py", "            if connection and used:\n                connection.close()\n", "            if connection and used:\n                peer.idle.append(connection)\n")
 NOT_AWAITED = ("_connection.py", "        codec.answer(self.read(time.monotonic() + 1)[4:], self.owed)\n", "")
 NOT_LOOKED_AT = ("_connection.py", "        if not ready(self.plug, False, 0):\n            return False\n", "")
@@ -96,7 +97,7 @@ FAULTS: dict[str, list[Patch]] = {
     "ring-within-the-deadline": [("_rules.py", "max(min(self.timeout / 4, end - began), 0.05)", "self.timeout / 4")],
     "increments-count-once": [("_rules.py", "request.landed if request.landed and request.kind == OPERATION else walk", "walk")],
     "save-keeps-the-expiry": [("_entry.py", "time.time()), 1), end) if end", "time.time()), 1), 0) if end")],
-    "save-of-an-expiring-value-keeps-a-short-ttl": [("_calls.py", "if ttl is not None or not entry._end() or why.code != INVALID_REQUEST:", "if True:")],
+    "save-of-an-expiring-value-keeps-a-short-ttl": [("_calls.py", "if ttl is not None or not entry._end() or why.reason not in RESENT_WITH_TTL:", "if True:")],
     "time-to-live-begins-with-the-write": [("_calls.py", "replaces, encoded_ttl))", "replaces))")],
     "value-changed-during-a-put": [("_calls.py", "text(PUT.value, data)", "text(PUT.value, self.dump(value))")],
     "any-is-for-writes": [("_calls.py", "good = yield from self.core.call(request, key, reading(limits))", "good = yield from self.core.call(request, key, limits)")],
@@ -110,7 +111,7 @@ FAULTS: dict[str, list[Patch]] = {
     "entry-of-another-table": [("_calls.py", " or entry._calls.table != self.table:", ":")],
     "entry-of-another-store": [("_calls.py", "entry._calls.core is not self.core or ", "")],
     "wrong-type": [("_values.py", "return _only(bytes), bytes", "return lambda value: str(value).encode(), bytes")],
-    "too-large": [("_rules.py", "return rejection(tries[-1][1], code, tries[:-1])", 'return Rejected("refused", code)')],
+    "too-large": [("_rules.py", "return rejection(tries[-1][1], code, tries[:-1], reason)", 'return Rejected("refused", code)')],
     "condition-after-a-lost-answer": [("_calls.py", "elif request.landed and not self.serial:", "elif False:")],
     "batch-in-parts": [("_batches.py", "left[at:at + calls.core.batch_max]", "left[at:]")],
     "batch-with-a-failed-part": [("_batches.py", "if not failed and (len(part) == len(items) or refused and not found):", "if True:")],
@@ -220,7 +221,15 @@ FAULTS: dict[str, list[Patch]] = {
     "call-cancelled-before-it-starts": [ASYNC, ("_locks.py", "asyncio.shield(in_background(self._release()))", "self._release()"),
                                         ("_locks.py", "        self._keeper.cancel()\n", "        self._keeper.cancel()\n        await asyncio.sleep(0)\n")],
     "lock-acquired-after-cancellation-is-released": [("_locks.py", "    run(lease.abandon())", "    pass")],
-    "write-reads-again-after-too-many-siblings": [("_calls.py", '" siblings" in str(why)', "False")],
+    "write-reads-again-after-too-many-siblings": [("_calls.py", "why.reason in CROWDED", "False")],
+    "error-reports-the-reason-of-the-node": [IGNORES_REASONS],
+    "reason-of-an-older-node-is-derived": [("errors.py", "phrase in message", "False")],
+    "batch-items-report-their-reasons": [("_batches.py", 'item.get(batch.reason, b"")', 'b""')],
+    "reason-decides-whether-a-key-is-crowded": [("_calls.py", "why.reason in CROWDED", '" siblings" in str(why)')],
+    "reason-decides-whether-a-value-has-expired": [("_calls.py", "why.reason not in RESENT_WITH_TTL", "why.code != INVALID_REQUEST")],
+    "reason-decides-whether-a-certificate-is-revoked": [IGNORES_REASONS],
+    "forgotten-retry-has-an-unknown-outcome": [("_rules.py", "or self.landed and self.rid", "or self.landed and self.settle")],
+    "increment-asks-to-add-its-ttl": [("_increment.py", "flag(api.INCREMENT_REQUEST_ADDS_TTL, True)", 'b""')],
     "latest-value-keeps-its-own-expiry": [("_entry.py", 'self._calls.merge == "latest"', "False")],
     "crdt-table-with-a-ttl-is-refused": [("_admin.py", "if not core.has_node_before(", "if True or core.has_node_before(")],
     "current-node-decides-whether-a-table-may-have-a-ttl": [("_admin.py", "if not core.has_node_before(", "if False and core.has_node_before(")],

@@ -31,6 +31,16 @@ def increment_is_one_call(t: Trial) -> None:
 
 
 @case()
+def increment_asks_to_add_its_ttl(t: Trial) -> None:
+    """Since API version 12, a counter without an expiry time gets the TTL of an increment only if the request says so."""
+    Serial(t.nodes)
+    t.ask("increment", key="a")
+    t.ask("increment", key="a", ttl_s=60)
+    sent = [bool(one.request.get("adds_ttl")) for one in t.calls("increment")]
+    expect(sent == [False, True], f"without and with a TTL, adds_ttl is {sent}")
+
+
+@case()
 def increment_that_is_refused(t: Trial) -> None:
     """The error for an increment that is out of bounds names the bound, but does not reveal the stored value."""
     table = Serial(t.nodes)

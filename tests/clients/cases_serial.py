@@ -180,10 +180,9 @@ def conflict_after_a_lost_remove(t: Trial) -> None:
 
 @case()
 def rejected_request_id_does_not_shorten_the_ttl(t: Trial) -> None:
-    """A node returns INVALID_REQUEST if the expiry time has passed, but also if the request ID is too old. Here the value has an hour left,
-    so the library's retry must keep that TTL."""
+    """The value has an hour left, so the library's retry under a new request ID must keep that TTL."""
     t.nodes[0].does(get=[answer(serial=True, values=[value("tea", expires_us=int(time.time() + 3600) * 10**6)])],
-                    put_if=[error("INVALID_REQUEST"), answer()])
+                    put_if=[error("INVALID_REQUEST", reason="request_id_too_old"), answer()])
     t.ask("update", key="a", add="!")
     expect(t.calls("put_if")[-1].request["ttl_s"] > 3000, f"it sent {t.calls('put_if')[-1].request}")
 

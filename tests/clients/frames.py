@@ -44,6 +44,8 @@ UNUSED = {
        for name in ("GetRequest.touch_ms", "PutRequest.ttl_ms", "PutItem.ttl_ms", "PutIfRequest.ttl_ms", "IncrementRequest.ttl_ms")},
     "RequestOptions.repeated": "sent with a repeat: the case retry-gets-the-result-of-the-first-attempt",
     **{"RequestOptions." + name: "sent only by `ashlar table mirror`" for name in ("follower", "mirror_term", "mirror_until_us", "mirror_protects")},
+    "RequestOptions.copied_until_us": "for imports, restores and mirrors",
+    "RequestOptions.merged_value": "as above",
     "PutIfRequest.only_serial": "sent to serial tables alone: the case create-has-one-winner",
     **{"SettleRequest." + name: "sent after a lost answer: the case unknown-outcome-is-settled" for name in ("table", "key", "request_id", "options")},
     "IncrementRequest.only_existing": "sent by the Python library's cache backends alone: tests/process/cases_caches.py",
@@ -99,7 +101,7 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
     # The case increment-frames-as-written uses these samples, because they need a serial table.
     ({"do": "increment", "key": "cup", "by": "1"}, "increment", t.IncrementRequest("t", b"cup", 1, options=options(True)), "7"),
     ({"do": "increment", "key": "cup", "by": "-2", "min": "0", "max": str(2**63 - 1), "ttl_s": 60}, "increment",
-     t.IncrementRequest("t", b"cup", -2, min=0, max=2**63 - 1, ttl_s=60, options=options(True)), "7"),
+     t.IncrementRequest("t", b"cup", -2, min=0, max=2**63 - 1, ttl_s=60, options=options(True), adds_ttl=True), "7"),
     # Samples for the case wait-frames-as-written. It zeroes wait_ms and compares a watch's second request, which has a mark.
     ({"do": "watch", "key": "cup"}, "wait_for_write", t.WaitRequest("t", b"cup", mark=b"mark"), [ENTRY]),
     ({"do": "watch_group", "prefix": "cu"}, "wait_for_write", t.WaitRequest("t", b"cu", group=True, mark=b"mark"), [[ENTRY]]),
@@ -116,7 +118,7 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
 # The values of response fields by name. Every other field, including future ones, gets a default value of its type.
 ANSWERS: dict[str, Any] = {"status": 1, "outcome": 1, "value": b"tea", "key": b"cup", "context": CONTEXT, "epoch": 1, "expires_us": END, "kind": "plain",
                            "written_us": 1_700_000_000_000_000, "error_code": None, "detail": None, "retry_safe": None, "retry_after_ms": None,
-                           "may_have_landed": None, "page": None, "mark": b"mark", "position": b"position",
+                           "may_have_landed": None, "reason": None, "page": None, "mark": b"mark", "position": b"position",
                            "stored": True, "found": True, "group_by": b"/", "serial": False,
                            # The suite substitutes the node's real port.
                            "address": "127.0.0.1:00000", "partitioner": "equal_partitions", "token_function": "xxh3", "first": "0" * 16, "owner": 0}

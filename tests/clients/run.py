@@ -26,6 +26,7 @@ import cases_hooks  # noqa: F401
 import cases_increment  # noqa: F401
 import cases_locks  # noqa: F401
 import cases_manners  # noqa: F401
+import cases_reasons  # noqa: F401
 import cases_repeats  # noqa: F401
 import cases_rights  # noqa: F401
 import cases_routing  # noqa: F401

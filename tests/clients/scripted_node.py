@@ -256,9 +256,11 @@ def echo(arrival: Arrival) -> None:
     arrival.send(b"\x0c\0\0" + arrival.result(items=items) + b"\0")
 
 
-def error(code: str, detail: str = "scripted", safe: bool = True, after_ms: int | None = None, landed: bool | None = None) -> Step:
+def error(code: str, detail: str = "scripted", safe: bool = True, after_ms: int | None = None, landed: bool | None = None,
+          reason: str | None = None) -> Step:
+    """Sends an error. Without a `reason`, it is that of a node before API version 12."""
     failure = {"error_code": contract.CONSTANTS["ERROR_" + code], "detail": detail, "retry_safe": safe, "retry_after_ms": after_ms,
-               "may_have_landed": not safe if landed is None else landed}
+               "may_have_landed": not safe if landed is None else landed, "reason": reason}
 
     def step(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\1" + contract.write("StoreError", failure) + b"\0")

@@ -103,6 +103,10 @@ public final class Program {
         Map<String, Object> reply = new HashMap<>(Map.of("error", kindOf(failure), "detail", failure.getMessage()));
         reply.put("code", failure.code().number());
         reply.put("failed", failure.failedKeys().keySet().stream().map(Keys::toBytes).toList());
+        reply.put("reason", failure.reason());
+        Map<String, Object> reasons = new HashMap<>();
+        failure.failedKeys().forEach((key, why) -> reasons.put(key, why.reason()));
+        reply.put("reasons", reasons);
         reply.put("not_authorized", failure instanceof NotAuthorizedException);
         if (failure instanceof OutcomeUnknownException unknown) {
             session.lastUnknown = unknown;

@@ -121,7 +121,7 @@ function createTable(caller, name, facts) {
             caller.tables.made.set(name, performance.now() + HEARD_MS)
             return !bad || landed
           }
-          if (!PASSING.has(bad.code)) throw new (rejectionOf(bad.code))(bad.why, bad.code, tries)
+          if (!PASSING.has(bad.code)) throw new (rejectionOf(bad.code))(bad.why, bad.code, tries, bad.reason)
           tries.push({ node, why: bad.why })
           landed ||= bad.landed
         }

@@ -2,7 +2,7 @@
 
 const api = require('./api.js')
 const { PAUSE_MOST_MS } = require('./caller.js')
-const { AshlarError, CODES, isCrowded, OutcomeUnknown, rejectionOf, Unavailable } = require('./errors.js')
+const { AshlarError, CODES, isCrowded, OutcomeUnknown, reasonOfOlderNode, rejectionOf, Unavailable } = require('./errors.js')
 const { Entry } = require('./entry.js')
 const { PASSING } = require('./failure.js')
 const { newId } = require('./ids.js')
@@ -15,7 +15,7 @@ const FIRST_PAUSE_MS = 20
 /** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {import('./table.js').WriteOptions} WriteOptions */
 /** @typedef {{ key: Buffer, data?: Uint8Array, context?: Buffer }} Item */
-/** @typedef {{ item: Item, code: number, why: string, unsure: boolean }} Failed */
+/** @typedef {{ item: Item, code: number, reason: string, why: string, unsure: boolean }} Failed */
 
 /**
  * Returns how many of the leading items fit into one request.
@@ -42,7 +42,7 @@ function fitting(items, hello) {
  * @returns {Failed}
  */
 function failure(item, why, before) {
-  return { item, code: why.code, why: why.message, unsure: before?.unsure || why instanceof OutcomeUnknown }
+  return { item, code: why.code, reason: why.reason, why: why.message, unsure: before?.unsure || why instanceof OutcomeUnknown }
 }
 
 /**
@@ -54,10 +54,10 @@ function summary(failed, all) {
   const passing = (/** @type {Failed} */ one) => PASSING.has(one.code) || one.code === CODES.NO_SPACE
   const worst = failed.find(one => one.unsure) ?? failed.find(passing) ?? failed.find(one => one.code === CODES.NOT_AUTHORIZED) ?? failed[0]
   const Kind = worst.unsure ? OutcomeUnknown : passing(worst) ? Unavailable : rejectionOf(worst.code)
-  const error = new Kind(`${failed.length} of ${all} keys failed (see error.failed), for example: ${worst.why}`, worst.code)
+  const error = new Kind(`${failed.length} of ${all} keys failed (see error.failed), for example: ${worst.why}`, worst.code, [], worst.reason)
   // The property is not enumerable, so that logging the error reveals no keys.
   Object.defineProperty(error, 'failed', {
-    value: failed.map(({ item, code, why }) => ({ key: item.key.toString(), keyBytes: item.key, code, why }))
+    value: failed.map(({ item, code, reason, why }) => ({ key: item.key.toString(), keyBytes: item.key, code, reason, why }))
   })
   return error
 }
@@ -73,6 +73,7 @@ const GET = {
   status: api.MultiGetItem.status,
   code: api.MultiGetItem.error_code,
   detail: api.MultiGetItem.detail,
+  reason: api.MultiGetItem.reason,
   after: api.MultiGetItem.retry_after_ms
 }
 const PUT = {
@@ -84,6 +85,7 @@ const PUT = {
   status: api.MultiPutItem.status,
   code: api.MultiPutItem.error_code,
   detail: api.MultiPutItem.detail,
+  reason: api.MultiPutItem.reason,
   after: api.MultiPutItem.retry_after_ms
 }
 
@@ -154,9 +156,11 @@ class Batches {
           failed.delete(item)
           return false
         }
-        const unsure = writes &&
-          (lost || failed.get(item)?.unsure || (answer[api.MultiPutItem.may_have_landed] ?? !answer[api.MultiPutItem.retry_safe]))
-        failed.set(item, { item, code: answer[code], why: String(answer[how.detail]), unsure })
+        const landed = writes && (answer[api.MultiPutItem.may_have_landed] ?? !answer[api.MultiPutItem.retry_safe])
+        const unsure = lost || failed.get(item)?.unsure || landed
+        const why = String(answer[how.detail])
+        const reason = answer[how.reason]?.toString() || reasonOfOlderNode(answer[code], why, landed)
+        failed.set(item, { item, code: answer[code], reason, why, unsure })
         wait = Math.max(wait, answer[how.after] ?? 0)
         return PASSING.has(answer[code]) && !(unsure && this.caller.tables.unsafe(this.kind.name, overwrites))
       })
@@ -232,7 +236,7 @@ class Batches {
   /** @param {Item[]} items @param {() => Promise<void>} first a read to run before the contexts are read */
   async put(items, first) {
     let failed = await this.#putAll(items, first)
-    const crowded = failed.filter(one => !one.unsure && isCrowded(one.code, one.why))
+    const crowded = failed.filter(one => !one.unsure && isCrowded(one))
     if (crowded.length) {
       const again = await this.#putAll(crowded.map(one => one.item), first).catch(why => {
         if (!(why instanceof AshlarError)) throw why

@@ -2,7 +2,7 @@
 
 const api = require('./api.js')
 const { Lost } = require('./connection.js')
-const { CODES, isRevocation, Rejected } = require('./errors.js')
+const { CODES, Rejected } = require('./errors.js')
 const { ELSEWHERE, failure, LATER } = require('./failure.js')
 const { Heartbeat } = require('./heartbeat.js')
 const { newId, settler } = require('./ids.js')
@@ -177,9 +177,11 @@ class Caller {
     let revokedAt = Infinity // when a node first refused this request because of a revoked certificate
     let knownFirst = asked.size > 0 && [...asked].some(one => !this.#node(one).known)
     let code = /** @type {number} */ (CODES.UNAVAILABLE)
+    /** @type {Refusal | undefined} */
+    let bad // the error with which the node refused the latest attempt
 
     /** @param {string} what */
-    const fail = what => failure(what, { code, tries, unsure, limit, settle: settles() })
+    const fail = what => failure(what, { code, reason: bad?.code === code ? bad.reason : undefined, tries, unsure, limit, settle: settles() })
 
     attempts: for (;;) {
       const isGuess = !only && !again && !dedicated?.node && this.ring.epoch === 0n
@@ -199,8 +201,7 @@ class Caller {
       let wait = 0
       let throttled = false // whether the node is healthy but overloaded, and has said when to retry
       let unreached = false // whether the request was not sent, because the node could not be reached
-      /** @type {Refusal | undefined} */
-      let bad
+      bad = undefined
       try {
         const addresses = this.ring.has(node.address) ? undefined : this.names.lookUp(node.address)
         if (addresses && await this.#spread(node.address, addresses, limit)) continue
@@ -268,7 +269,7 @@ class Caller {
         }
         bad = refusalOf(answer)
         // A new connection may present a renewed certificate, so this refusal is final only on one that is newer than the first refusal.
-        if (isRevocation(bad) && connection.begun < revokedAt) {
+        if (bad.reason === api.REASON_REVOKED && connection.begun < revokedAt) {
           revokedAt = Math.min(revokedAt, performance.now())
           continue
         }

@@ -1,7 +1,7 @@
 // One connection to a node, on which many calls are pipelined. Nodes respond in order, and sequence numbers match responses to calls.
 
 const api = require('./api.js')
-const { isRevocation, Rejected } = require('./errors.js')
+const { Rejected } = require('./errors.js')
 const { GRACE_MS } = require('./limit.js')
 const { Damaged, read, refusalOf, Writer } = require('./wire.js')
 const { net, tls } = require('./system.js')
@@ -188,7 +188,7 @@ class Connection {
     if (!call) throw new Damaged(`received a response to request ${answer.number}, which was never sent`)
     this.#waiting.delete(answer.number)
     call.resolve(answer)
-    if (!answer.bad || !isRevocation(refusalOf(answer))) return
+    if (!answer.bad || refusalOf(answer).reason !== api.REASON_REVOKED) return
     // The node applies none of the later requests, and may not even answer them, so they get the same refusal.
     for (const later of this.#waiting.values()) later.resolve(answer)
     this.#waiting.clear()

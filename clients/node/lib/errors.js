@@ -18,13 +18,35 @@ const CODES = Object.freeze({
   CLOSED: api.ERROR_CLOSED
 })
 
+/** @param {number} code */
+const nameOf = code => Object.entries(CODES).find(([, one]) => one === code)?.[0].toLowerCase() ?? ''
+
+/**
+ * Derives the reason for an error from a node before 0.16.0, which sends none. No other function may look at a message.
+ * @param {number} code
+ * @param {string} message
+ * @param {boolean} landed
+ * @returns {string}
+ */
+function reasonOfOlderNode(code, message, landed) {
+  if (code === CODES.NOT_AUTHORIZED && message.includes(' been revoked')) return api.REASON_REVOKED
+  if (code !== CODES.INVALID_REQUEST) return nameOf(code)
+  if (landed) return api.REASON_OUTCOME_UNKNOWN
+  return [
+    ['limits.siblings_refuse', api.REASON_TOO_MANY_SIBLINGS], ['blind puts', api.REASON_BLIND_PUT], [' siblings', api.REASON_SIBLINGS_TOO_LARGE],
+    ['limits.entry_bytes', api.REASON_ENTRY_TOO_LARGE], ['expires_us', api.REASON_ALREADY_EXPIRED],
+    ['every request needs a majority', api.REASON_QUORUM_REQUIRED], ['with a new', api.REASON_REQUEST_ID_TOO_OLD]
+  ].find(([phrase]) => message.includes(phrase))?.[1] ?? nameOf(code)
+}
+
 /** @typedef {{ node: string, why: string }} Try */
 
 class AshlarError extends Error {
-  /** @param {string} message @param {number} code @param {Try[]} tries */
-  constructor(message, code, tries = []) {
+  /** @param {string} message @param {number} code @param {Try[]} tries @param {string} [reason] */
+  constructor(message, code, tries = [], reason) {
     super(message)
     this.code = code
+    this.reason = reason || nameOf(code)
     this.tries = tries
   }
 
@@ -34,9 +56,9 @@ class AshlarError extends Error {
 }
 
 class Rejected extends AshlarError {
-  /** @param {string} message @param {number} code @param {Try[]} tries */
-  constructor(message, code = CODES.INVALID_REQUEST, tries = []) {
-    super(message, code, tries)
+  /** @param {string} message @param {number} code @param {Try[]} tries @param {string} [reason] */
+  constructor(message, code = CODES.INVALID_REQUEST, tries = [], reason) {
+    super(message, code, tries, reason)
   }
 }
 
@@ -89,9 +111,9 @@ class OutcomeUnknown extends AshlarError {
   /** @type {number | undefined} the counter's remaining TTL in milliseconds after that increment */
   expiresInMs
 
-  /** @param {string} message @param {number} code @param {Try[]} [tries] @param {Settle} [settle] */
-  constructor(message, code, tries, settle) {
-    super(message, code, tries)
+  /** @param {string} message @param {number} code @param {Try[]} [tries] @param {string} [reason] @param {Settle} [settle] */
+  constructor(message, code, tries, reason, settle) {
+    super(message, code, tries, reason)
     this.#settle = settle
     hideValue(this)
   }
@@ -118,18 +140,11 @@ class SiblingsError extends AshlarError {
 }
 
 /**
- * Whether a write was rejected because the key has too many siblings, which others wrote after this client's read. The write can succeed
- * after a new read, whose causal context covers those siblings.
- * @param {number} code
- * @param {string} message
+ * Whether a write was rejected because the key takes no further sibling. The write can succeed after a new read, whose causal context
+ * covers the existing ones.
+ * @param {{ reason: string }} failure
  */
-const isCrowded = (code, message) => code === CODES.INVALID_REQUEST && message.includes(' siblings')
-
-/**
- * Whether a node has refused a revoked certificate. Only the text distinguishes this from a missing permission.
- * @param {{ code: number, why: string }} refusal
- */
-const isRevocation = ({ code, why }) => code === CODES.NOT_AUTHORIZED && why.includes(' been revoked')
+const isCrowded = ({ reason }) => reason === api.REASON_TOO_MANY_SIBLINGS || reason === api.REASON_SIBLINGS_TOO_LARGE || reason === api.REASON_BLIND_PUT
 
 /**
  * Whether a write was definitely refused for a lasting reason, such as a read-only table, a missing permission or a full disk. That must
@@ -140,6 +155,6 @@ const isWriteRefused = why => (why instanceof Rejected || why instanceof Unavail
   (why.code === CODES.INVALID_REQUEST || why.code === CODES.NOT_AUTHORIZED || why.code === CODES.NO_SPACE)
 
 module.exports = {
-  isCrowded, isRevocation, isWriteRefused, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, OutOfBounds, Overflow, NotANumber, LockLost,
-  Unavailable, OutcomeUnknown, SiblingsError, rejectionOf
+  isCrowded, isWriteRefused, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, OutOfBounds, Overflow, NotANumber, LockLost,
+  Unavailable, OutcomeUnknown, SiblingsError, reasonOfOlderNode, rejectionOf
 }

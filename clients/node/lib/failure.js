@@ -11,8 +11,8 @@ const ELSEWHERE = new Set(/** @type {number[]} */ ([CODES.IO, CODES.CORRUPT, COD
 const LATER = new Set(/** @type {number[]} */ ([CODES.UNAVAILABLE, CODES.TIMED_OUT, CODES.OVERLOADED]))
 const PASSING = new Set([...ELSEWHERE, ...LATER])
 
-/** @param {string} what @param {{ code: number, tries: Try[], unsure: boolean, limit: Limit, settle?: import('./errors.js').Settle }} call */
-function failure(what, { code, tries, unsure, limit, settle }) {
+/** @param {string} what @param {{ code: number, reason?: string, tries: Try[], unsure: boolean, limit: Limit, settle?: import('./errors.js').Settle }} call */
+function failure(what, { code, reason, tries, unsure, limit, settle }) {
   /** @type {Map<string, number>} */
   const times = new Map()
   for (const { node, why } of tries) times.set(`${node}: ${why}`, (times.get(`${node}: ${why}`) ?? 0) + 1)
@@ -20,9 +20,9 @@ function failure(what, { code, tries, unsure, limit, settle }) {
   const why = [what, ...said].filter(Boolean).join('; ')
   /** @type {Error} */
   let error
-  if (unsure) error = new OutcomeUnknown(`the write may or may not have been applied: ${why}`, code, tries, settle)
-  else if (PASSING.has(code) || code === CODES.NO_SPACE) error = new Unavailable(why, code, tries)
-  else error = new (rejectionOf(code))(why, code, tries)
+  if (unsure) error = new OutcomeUnknown(`the write may or may not have been applied: ${why}`, code, tries, reason, settle)
+  else if (PASSING.has(code) || code === CODES.NO_SPACE) error = new Unavailable(why, code, tries, reason)
+  else error = new (rejectionOf(code))(why, code, tries, reason)
   return limit.signal?.aborted ? cancelled(limit.signal, unsure ? error : undefined) : error
 }
 

@@ -49,7 +49,7 @@ function settler(caller, table, key, id, settled) {
       }
     } catch (why) {
       if (!(why instanceof AshlarError)) throw why
-      throw new OutcomeUnknown(`the write may or may not have been applied, and settling it failed: ${why.message}`, why.code, why.tries, settle)
+      throw new OutcomeUnknown(`the write may or may not have been applied, and settling it failed: ${why.message}`, why.code, why.tries, why.reason, settle)
     }
   }
 }

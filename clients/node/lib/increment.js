@@ -56,6 +56,7 @@ class Increment {
           writer.i64(api.IncrementRequest.ttl_s, this.options?.ttl)
           request(api.IncrementRequest.options)
           writer.i64(api.IncrementRequest.ttl_ms, this.options?.ttlMs)
+          writer.flag(api.IncrementRequest.adds_ttl, this.options?.ttl ? true : undefined)
         }
       })
       const left = good[api.IncrementResponse.expires_in_ms]

@@ -110,7 +110,7 @@ class Lock {
         if (why instanceof OutcomeUnknown) this.#unknown = why
       }
       if (!waiter || waiter.isOver) {
-        throw failure ? new Unavailable(`the lock was not acquired within ${waitMs} ms: ${failure.message}`, failure.code, failure.tries)
+        throw failure ? new Unavailable(`the lock was not acquired within ${waitMs} ms: ${failure.message}`, failure.code, failure.tries, failure.reason)
           : new KeyTaken(`another client still holds the lock after ${waitMs} ms: try again later, or use a longer waitMs`, CODES.CONFLICT)
       }
       const wasSlow = performance.now() - began > SLOW_MS

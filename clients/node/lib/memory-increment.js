@@ -24,15 +24,13 @@ function response(outcome, value, expires) {
  * @param {(value: Buffer, expires: bigint) => void} write
  */
 function incremented(table, wanted, write) {
-  const ttl = wanted[api.IncrementRequest.ttl_s]
-  const fresh = table.end(ttl, wanted[api.IncrementRequest.ttl_ms])
+  const fresh = table.end(wanted[api.IncrementRequest.ttl_s], wanted[api.IncrementRequest.ttl_ms])
   const [held] = table.cell(wanted[api.IncrementRequest.key]).alive()
   const digits = held?.value?.toString('latin1') ?? '0'
   if (!/^(0|-?[1-9]\d{0,18})$/.test(digits) || !fits(BigInt(digits))) return response(api.INCREMENT_NOT_A_NUMBER, 0n, undefined)
   const value = BigInt(digits)
   const sum = value + BigInt(wanted[api.IncrementRequest.amount])
-  // An existing counter without an expiry time gets the TTL of this increment, if it has one, but never the table's default TTL.
-  const expires = !held || (!held.expires && ttl) ? fresh : held.expires
+  const expires = !held || (!held.expires && wanted[api.IncrementRequest.adds_ttl]) ? fresh : held.expires
   if (!fits(sum) || sum < (wanted[api.IncrementRequest.min] ?? sum) || sum > (wanted[api.IncrementRequest.max] ?? sum)) {
     if (held && expires !== held.expires) write(Buffer.from(digits), expires)
     return response(fits(sum) ? api.INCREMENT_OUT_OF_BOUNDS : api.INCREMENT_OVERFLOW, value, held && expires)

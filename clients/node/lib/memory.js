@@ -37,6 +37,8 @@ const NOTHING = Buffer.alloc(0)
 
 /** @param {string} why @param {number} [code] */
 const refused = (why, code = CODES.INVALID_REQUEST) => new Rejected(why, code)
+/** @param {string} reason @param {string} why @param {number} [code] */
+const refusedAs = (reason, why, code) => new Rejected(why, code, [], reason)
 
 /** @param {Version} version @param {boolean} withoutValue @returns {Fields} */
 function fieldsOf({ value, written, expires, leaves }, withoutValue) {
@@ -106,8 +108,8 @@ class Kept {
   /** @param {Buffer} key @param {Cell} cell @param {bigint} ms */
   touch(key, cell, ms) {
     if (ms > TTL_MAX * 1000n) throw refused('the time of a touch must not exceed 1,000 years')
-    if (this.resolver === 'crdt') throw refused('a CRDT table does not support touch, because CRDTs never expire')
-    if (this.resolver === 'serial') throw refused('a serial table does not support touch', CODES.UNSUPPORTED)
+    if (this.resolver === 'crdt') throw refusedAs(api.REASON_TOUCH_UNSUPPORTED, 'a CRDT table does not support touch, because CRDTs never expire')
+    if (this.resolver === 'serial') throw refusedAs(api.REASON_TOUCH_UNSUPPORTED, 'a serial table does not support touch', CODES.UNSUPPORTED)
     const expiring = cell.alive().filter(one => one.expires)
     if (!expiring.some(one => one.expires < now() + ms * 1000n)) return
     const until = now() + ms * BigInt(SPARE * 1000)
@@ -117,7 +119,7 @@ class Kept {
 
   /** @param {bigint | undefined} ttl @param {bigint | undefined} ttlMs @param {bigint} [expires] */
   end(ttl, ttlMs, expires) {
-    if (expires && expires <= now()) throw refused('expires_us is in the past')
+    if (expires && expires <= now()) throw refusedAs(api.REASON_ALREADY_EXPIRED, 'expires_us is in the past')
     const seconds = ttl ?? this.ttl
     if (!expires && seconds > TTL_MAX) throw refused('the TTL must be between 0 (never expires) and 1,000 years')
     return expires || (seconds ? now() + (ttlMs ?? seconds * 1000n) * 1000n : 0n)
@@ -135,7 +137,8 @@ function each(work, at) {
     return { [at.status]: api.STATUS_OK, ...work() }
   } catch (why) {
     if (!(why instanceof AshlarError)) throw why
-    return { [at.status]: api.STATUS_FAILED, [at.code]: why.code, [at.detail]: why.message, ...at.write && { [api.MultiPutItem.retry_safe]: true } }
+    const failed = { [at.status]: api.STATUS_FAILED, [at.code]: why.code, [at.reason]: why.reason, [at.detail]: why.message }
+    return at.write ? { ...failed, [api.MultiPutItem.retry_safe]: true } : failed
   }
 }
 
@@ -158,7 +161,7 @@ class Place {
     if (call === 'changes') {
       if (!FEED_LEVELS.includes(consistency)) throw refused('a change feed must be read at quorum or local_quorum')
     } else if (call !== 'scan' && this.tables.get(table)?.resolver === 'serial' && consistency !== 'quorum') {
-      throw refused('a serial table needs a majority for every request: leave out the consistency level, or use quorum')
+      throw refusedAs(api.REASON_QUORUM_REQUIRED, 'a serial table needs a majority for every request: leave out the consistency level, or use quorum')
     }
   }
 
@@ -176,7 +179,7 @@ class Place {
     if (!wanted[KEY].length) throw refused('the key must not be empty')
     const size = wanted[KEY].length + value.length
     if (size > this.entryBytes) {
-      throw refused(`key and value have ${size} bytes together, over the limit of ${this.entryBytes} (limits.entry_bytes): ` +
+      throw refusedAs(api.REASON_ENTRY_TOO_LARGE, `key and value have ${size} bytes together, over the limit of ${this.entryBytes} (limits.entry_bytes): ` +
         'if your nodes allow more, connect to memory://?entry_bytes=N')
     }
     return table
@@ -213,7 +216,7 @@ class Place {
     const cell = table.cell(key)
     if (ONE_VALUE.includes(table.resolver)) context = cell.context()
     else if (sawNothing(context) && cell.alive().length >= SIBLINGS_MAX) {
-      throw refused(`the key has ${cell.alive().length} siblings, the limit is ${SIBLINGS_MAX} (limits.siblings_refuse): ` +
+      throw refusedAs(api.REASON_TOO_MANY_SIBLINGS, `the key has ${cell.alive().length} siblings, the limit is ${SIBLINGS_MAX} (limits.siblings_refuse): ` +
         'read it and write with the context of the read')
     }
     table.feed.record(key)
@@ -226,7 +229,7 @@ class Place {
     const table = this.entry(wanted, value)
     if (table.resolver === 'crdt' && value.subarray(0, MAGIC.length).equals(MAGIC)) return this.operate(table, wanted)
     if (wanted[api.PutRequest.operation]) {
-      throw refused("this is not a CRDT table: create one with createTable(name, { resolver: 'crdt' })")
+      throw refusedAs(api.REASON_NOT_CRDT_TABLE, "this is not a CRDT table: create one with createTable(name, { resolver: 'crdt' })")
     }
     const expires = table.end(wanted[api.PutRequest.ttl_s], wanted[api.PutRequest.ttl_ms], wanted[api.PutRequest.expires_us])
     return { [api.PutResponse.context]: this.write(table, wanted[KEY], value, wanted[api.PutRequest.context], expires) }

@@ -59,7 +59,7 @@ function encodeSteps(steps) {
  * @param {any} why
  */
 function afterChange(why) {
-  const made = new OutcomeUnknown(`the counter was changed, but its new value could not be read: ${why.message}`, why.code, why.tries)
+  const made = new OutcomeUnknown(`the counter was changed, but its new value could not be read: ${why.message}`, why.code, why.tries, why.reason)
   return why instanceof AshlarError ? made : Object.assign(why, { cause: made })
 }
 

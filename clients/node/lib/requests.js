@@ -15,6 +15,7 @@ const { valuesOf } = require('./values.js')
 
 const NOTHING = Buffer.alloc(0)
 const UNSTOPPABLE = ['renew', 'release'] // the calls of a lock that run even if the `around` hook throws
+const RESENT_WITH_TTL = /** @type {string[]} */ ([api.REASON_ALREADY_EXPIRED, api.REASON_REQUEST_ID_TOO_OLD])
 const TOUCHES = 3 // how often to try extending a TTL by a conditional write, on old nodes whose reads cannot extend it
 
 // The names and the Thrift field IDs of the calls that replace a value.
@@ -260,9 +261,8 @@ class Requests {
     try {
       return await replace(options)
     } catch (why) {
-      if (options?.ttl !== undefined || !expires || !(why instanceof Rejected) || why.code !== CODES.INVALID_REQUEST) throw why
-      // A serial table returns the same error for a request ID that is too old, so the value may not have expired. The retry therefore uses
-      // the remaining TTL. If the value has expired after all, the conditional write fails.
+      if (options?.ttl !== undefined || !expires || !(why instanceof Rejected) || !RESENT_WITH_TTL.includes(why.reason)) throw why
+      // In a serial table the value keeps its remaining TTL. If it has expired, the conditional write fails.
       return replace({ ...options, ttl: this.serial ? Number(lifetime(expires).ttl) : 1 })
     }
   }
@@ -409,7 +409,7 @@ class Requests {
     if (!this.serial) await this.find(key, options, limit, true)
     if (this.serial) return
     throw new Rejected(`${call} requires a serial table, and ${this.name} is not one: ` +
-      'create one with `ashlar table create NAME --resolver serial`', CODES.UNSUPPORTED)
+      'create one with `ashlar table create NAME --resolver serial`', CODES.UNSUPPORTED, [], api.REASON_NOT_SERIAL_TABLE)
   }
 
   /** @param {Buffer} key */

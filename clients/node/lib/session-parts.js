@@ -80,7 +80,7 @@ async function saveInParts(table, entry, { head, parts }, ttl) {
       ++written
     }
   } catch (why) {
-    if (!(why instanceof AshlarError && isCrowded(why.code, why.message))) throw why
+    if (!(why instanceof AshlarError && isCrowded(why))) throw why
   }
   await save(entry, compressed({ ...head, written }))
   for (const part of parts.slice(written)) await save(new Entry(kind, key, [], context), part)

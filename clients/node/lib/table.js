@@ -61,7 +61,7 @@ class Table {
         try {
           return await this.#requests.write(entry, data, options, limit)
         } catch (why) {
-          if (!(first && why instanceof Rejected && isCrowded(why.code, why.message))) throw why
+          if (!(first && why instanceof Rejected && isCrowded(why))) throw why
         }
       }
     })
@@ -109,7 +109,7 @@ class Table {
       return entry
     } catch (why) {
       if (!(why instanceof Rejected)) throw why
-      if (this.#requests.serial ? why.code !== CODES.CONFLICT : entry.exists || !isCrowded(why.code, why.message)) throw why
+      if (this.#requests.serial ? why.code !== CODES.CONFLICT : entry.exists || !isCrowded(why)) throw why
     }
   }
 

@@ -3,6 +3,7 @@
 // are Thrift's own.
 
 const api = require('./api.js')
+const { reasonOfOlderNode } = require('./errors.js')
 
 const BOOL = 2
 const I32 = 8
@@ -238,6 +239,7 @@ function read(data) {
 /**
  * @typedef {object} Refusal
  * @property {number} code
+ * @property {string} [reason] absent if the library itself has found the error, and the code says it all
  * @property {string} why
  * @property {boolean} landed whether the write may have been applied
  * @property {number} afterMs the pause before a retry that the node has asked for, or 0
@@ -254,12 +256,11 @@ const unknownCall = detail =>
  */
 function refusalOf({ bad, refused }) {
   if (!bad) return unknownCall(refused)
-  return {
-    code: bad[api.StoreError.error_code],
-    why: String(bad[api.StoreError.detail]),
-    landed: bad[api.StoreError.may_have_landed] ?? !bad[api.StoreError.retry_safe], // Nodes before 0.3.0 do not report may_have_landed.
-    afterMs: bad[api.StoreError.retry_after_ms] ?? 0
-  }
+  const code = bad[api.StoreError.error_code]
+  const why = String(bad[api.StoreError.detail])
+  const landed = bad[api.StoreError.may_have_landed] ?? !bad[api.StoreError.retry_safe] // Nodes before 0.3.0 do not report may_have_landed.
+  const reason = bad[api.StoreError.reason]?.toString() || reasonOfOlderNode(code, why, landed)
+  return { code, reason, why, landed, afterMs: bad[api.StoreError.retry_after_ms] ?? 0 }
 }
 
 module.exports = { Damaged, Reader, Writer, read, refusalOf, unknownCall }

@@ -235,10 +235,11 @@ async function answer(c) {
       error,
       detail: error === 'unexpected' ? why.stack : String(error === 'cancelled' ? why.cause?.message : why.message),
       code: why.code ?? 0,
+      reason: why.reason,
       ...why instanceof NotAuthorized && { not_authorized: true },
       ...why instanceof OutOfBounds && { value: String(why.value) },
       ...why.entry && { values: why.entry.siblings.map(text) },
-      ...why.failed && { failed: why.failed.map(one => text(one.keyBytes)) }
+      ...why.failed && { failed: why.failed.map(one => text(one.keyBytes)), reasons: Object.fromEntries(why.failed.map(one => [one.key, one.reason])) }
     }
   }
 }

@@ -115,12 +115,12 @@ def create_table(core: Core, tls: Callable[[], Optional[ssl.SSLContext]], name: 
                 good, bad = core.answer(frame) if core.answer else ask(node, host, tls(), frame, end)
             except OSError as failure:
                 good, bad = None, codec.failure(0, sentence(failure).encode(), True)
-            code, said, unsure = codec.refusal(bad) if bad else (0, "", False)
+            code, said, unsure, reason = codec.refusal(bad) if bad else (0, "", False, "")
             if good or code == CONFLICT:
                 core.new_tables[name] = time.monotonic() + HEARD
                 return bool(good) or landed
             tries.append((node, said))
             if code and code not in LATER and code not in ELSEWHERE:
-                raise rejection(tries[-1][1], code, tries[:-1])
+                raise rejection(tries[-1][1], code, tries[:-1], reason)
             landed = landed or unsure
         time.sleep(PAUSE)

@@ -9,7 +9,7 @@ from ._codec import Fields, flag, text
 from ._entry import Entry, key_text
 from ._rules import ELSEWHERE, LATER, OVERWRITE, READ, WRITE, Limits, Steps, Try, new_id
 from ._values import Consistency, Key, Ttl, key_bytes, ttl_fields
-from .errors import NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, rejection
+from .errors import NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, reason_of_older_node, rejection
 
 V = TypeVar("V")
 Items = Union[Mapping[str, V], Mapping[bytes, V], Iterable[Tuple[Key, V]]]
@@ -29,12 +29,15 @@ class Batch(NamedTuple):
     detail: int
     safe: int
     after: int
+    reason: int
 
 
 MULTI_GET = Batch(b"multi_get", READ, api.MULTI_GET_REQUEST_KEYS, api.MULTI_GET_REQUEST_OPTIONS, api.MULTI_GET_RESPONSE_ITEMS, api.MULTI_GET_ITEM_STATUS,
-                  api.MULTI_GET_ITEM_ERROR_CODE, api.MULTI_GET_ITEM_DETAIL, api.MULTI_GET_ITEM_RETRY_SAFE, api.MULTI_GET_ITEM_RETRY_AFTER_MS)
+                  api.MULTI_GET_ITEM_ERROR_CODE, api.MULTI_GET_ITEM_DETAIL, api.MULTI_GET_ITEM_RETRY_SAFE, api.MULTI_GET_ITEM_RETRY_AFTER_MS,
+                  api.MULTI_GET_ITEM_REASON)
 MULTI_PUT = Batch(b"multi_put", WRITE, api.MULTI_PUT_REQUEST_ITEMS, api.MULTI_PUT_REQUEST_OPTIONS, api.MULTI_PUT_RESPONSE_ITEMS, api.MULTI_PUT_ITEM_STATUS,
-                  api.MULTI_PUT_ITEM_ERROR_CODE, api.MULTI_PUT_ITEM_DETAIL, api.MULTI_PUT_ITEM_RETRY_SAFE, api.MULTI_PUT_ITEM_RETRY_AFTER_MS)
+                  api.MULTI_PUT_ITEM_ERROR_CODE, api.MULTI_PUT_ITEM_DETAIL, api.MULTI_PUT_ITEM_RETRY_SAFE, api.MULTI_PUT_ITEM_RETRY_AFTER_MS,
+                  api.MULTI_PUT_ITEM_REASON)
 
 
 def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Tuple[Dict[int, Fields], Dict[int, AshlarError]]]:
@@ -173,17 +176,18 @@ def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], 
 def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarError]:
     """Returns whether the failure of a batch item is transient, and the error to report if no retry succeeds."""
     code, why = item.get(batch.code, 0), item.get(batch.detail, b"").decode(errors="replace")
-    safe = item.get(batch.safe, False)
+    landed = bool(batch.kind and item.get(api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, not item.get(batch.safe)))
+    reason = item.get(batch.reason, b"").decode(errors="replace") or reason_of_older_node(code, why, landed)
     passing = code in LATER or code in ELSEWHERE
-    if unknown or batch.kind and item.get(api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, not safe):
-        return passing, OutcomeUnknown(why, code)
-    return passing, Unavailable(why, code) if passing or code == NO_SPACE else rejection(why, code)
+    if unknown or landed:
+        return passing, OutcomeUnknown(why, code, (), reason)
+    return passing, Unavailable(why, code, (), reason) if passing or code == NO_SPACE else rejection(why, code, (), reason)
 
 
 def summary(failed: Dict[bytes, AshlarError], count: int) -> AshlarError:
     """Combines the errors of all failed items into one, which has the class of the most serious of them; an unknown outcome ranks
     highest."""
     worst = max(failed.values(), key=lambda one: (isinstance(one, OutcomeUnknown), isinstance(one, Unavailable), isinstance(one, NotAuthorized)))
-    out = type(worst)(f"{len(failed)} of {count} keys failed (see error.failed), for example: {worst.args[0]}", worst.code)
+    out = type(worst)(f"{len(failed)} of {count} keys failed (see error.failed), for example: {worst.args[0]}", worst.code, (), worst.reason)
     out.failed = {key_text(key): one for key, one in failed.items()}
     return out

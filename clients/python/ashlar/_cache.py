@@ -45,7 +45,8 @@ def ttl_of(life: Life) -> int:
     return math.ceil(life or 0)
 
 
-def is_too_large(why: AshlarError) -> bool:
+def is_invalid(why: AshlarError) -> bool:
+    """Whether the nodes refuse to store a value, whatever the reason. A cache logs that, and carries on without the value."""
     return isinstance(why, Rejected) and why.code == INVALID_REQUEST
 
 
@@ -155,7 +156,7 @@ class Cache:
             self.table.put_many({self.prefix + key: self.packed(value) for key, value in values.items()}, ttl=ttl_of(life))
             return []
         except Rejected as why:
-            if not is_too_large(why):
+            if not is_invalid(why):
                 raise
             return [key for key, value in values.items() if (not why.failed or self.prefix + key in why.failed) and not self.set(key, value, life)]
 
@@ -266,8 +267,8 @@ class Cache:
         return True
 
     def not_stored(self, why: Rejected) -> None:
-        """Logs that a value was too large to cache, instead of failing the web request. Raises any other rejection."""
-        if not is_too_large(why):
+        """Logs that a value was refused, for example as too large, instead of failing the web request. Raises any other rejection."""
+        if not is_invalid(why):
             raise why
         self.warn("a value was not cached in table %s: %s", why)
 

@@ -27,6 +27,8 @@ UNREAD = 60.0  # seconds for which writes skip the read of the causal context af
 SPARE = 1.25
 TOUCHES = 3  # how often to try extending a TTL by a conditional write, on old nodes whose reads cannot extend it
 TIME_MIN = 0.05  # The seconds that must remain for another attempt. With less, the write would probably time out with an unknown outcome.
+CROWDED = (api.REASON_TOO_MANY_SIBLINGS, api.REASON_SIBLINGS_TOO_LARGE, api.REASON_BLIND_PUT)  # The key takes no further sibling.
+RESENT_WITH_TTL = (api.REASON_ALREADY_EXPIRED, api.REASON_REQUEST_ID_TOO_OLD)
 WITHOUT_VALUES = flag(api.GET_REQUEST_WITHOUT_VALUES, True)
 TABLE = api.GET_REQUEST_TABLE  # The table's name has this field ID in every request.
 
@@ -153,7 +155,7 @@ class Calls(Generic[V]):
         try:
             good = yield from self.core.call(Try(b"settle", self.table, before, api.SETTLE_REQUEST_OPTIONS), key, limits)
         except AshlarError as why:
-            unknown = OutcomeUnknown(f"the write may or may not have been applied, and settling it failed: {why.args[0]}", why.code, why.tries)
+            unknown = OutcomeUnknown(f"the write may or may not have been applied, and settling it failed: {why.args[0]}", why.code, why.tries, why.reason)
             unknown._settle = lambda again, timeout: self.core.run(self.settle(key, rid, self.limits(timeout, None), again))
             raise unknown from None
         if error:
@@ -193,10 +195,9 @@ class Calls(Generic[V]):
         try:
             return (yield from write(None if ttl is None else ttl_seconds(ttl)))
         except Rejected as why:
-            if ttl is not None or not entry._end() or why.code != INVALID_REQUEST:
+            if ttl is not None or not entry._end() or why.reason not in RESENT_WITH_TTL:
                 raise
-            # A serial table returns the same error for a request ID that is too old, so the value may not have expired. The retry therefore
-            # uses the remaining TTL. If the value has expired after all, the conditional write fails.
+            # In a serial table the value keeps its remaining TTL. If it has expired, the conditional write fails.
             return (yield from write(entry._remaining_ttl()[0] if self.serial else 1))
 
     def write(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
@@ -307,7 +308,7 @@ class Calls(Generic[V]):
             yield from self.read_context(key, limits)
         if not self.serial:
             raise Rejected(f"{call} requires a serial table, and {self.table!r} is not one: "
-                           "create one with `ashlar table create NAME --resolver serial`", UNSUPPORTED)
+                           "create one with `ashlar table create NAME --resolver serial`", UNSUPPORTED, reason=api.REASON_NOT_SERIAL_TABLE)
 
     def create(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
         data, limits, entry = self.dump(value), self.limits(timeout, consistency), Entry(self, key_bytes(key), [], b"")
@@ -379,7 +380,7 @@ class Calls(Generic[V]):
         try:
             return int((yield from self.merged("counter", key, path, limits, WRITE)))
         except AshlarError as why:
-            raise OutcomeUnknown(f"the counter was changed, but its new value could not be read: {why.args[0]}", why.code, why.tries) from why
+            raise OutcomeUnknown(f"the counter was changed, but its new value could not be read: {why.args[0]}", why.code, why.tries, why.reason) from why
 
     def merged(self, kind: str, key: Key, path: Path, limits: Limits, end_of: int = READ) -> Steps[Any]:
         """Reads a CRDT, or a field of a CRDT map. Pass WRITE as `end_of` if this read follows a write in the same call. Cancelling the read
@@ -403,7 +404,7 @@ class Calls(Generic[V]):
 def is_crowded(why: AshlarError) -> bool:
     """Whether a write was rejected because the key has too many siblings. It can succeed after a new read, because it then replaces those
     siblings."""
-    return isinstance(why, Rejected) and why.code == INVALID_REQUEST and " siblings" in str(why)
+    return isinstance(why, Rejected) and why.reason in CROWDED
 
 
 def is_write_refused(why: AshlarError) -> bool:

@@ -9,12 +9,12 @@ import struct
 from typing import Any, Dict, Optional, Tuple
 
 from . import _api as api
+from .errors import reason_of_older_node
 
 Fields = Dict[int, Any]
 
 BOOL, BYTE, DOUBLE, I16, I32, I64, BYTES, STRUCT, MAP, SET, LIST = 2, 3, 4, 6, 8, 10, 11, 12, 13, 14, 15
 ANSWER_MAX = 256 << 20  # The size limit of a response in bytes, which is far above what nodes send.
-UNKNOWN_CALL = "the node runs an older release that does not support this call"
 
 _text, _i32, _i64 = struct.Struct(">BhI"), struct.Struct(">Bhi"), struct.Struct(">Bhq")
 _head = struct.Struct(">I4sI")
@@ -121,16 +121,23 @@ def _struct(data: bytes, at: int) -> Tuple[Fields, int]:
             return out, at + 1
 
 
-def failure(code: int, detail: bytes, safe: bool) -> Fields:
+def failure(code: int, detail: bytes, safe: bool, reason: str = "") -> Fields:
     """Builds a StoreError for a failure that the library itself has detected."""
-    return {api.STORE_ERROR_ERROR_CODE: code, api.STORE_ERROR_DETAIL: detail, api.STORE_ERROR_RETRY_SAFE: safe}
+    return {api.STORE_ERROR_ERROR_CODE: code, api.STORE_ERROR_DETAIL: detail, api.STORE_ERROR_RETRY_SAFE: safe, api.STORE_ERROR_REASON: reason.encode()}
 
 
-def refusal(bad: Fields) -> Tuple[int, str, bool]:
-    """Returns the code and the message of a StoreError, and whether the write may have been applied. Nodes before 0.3.0 do not report the
-    latter, so it is then inferred from `retry_safe`."""
-    return (bad[api.STORE_ERROR_ERROR_CODE], bad.get(api.STORE_ERROR_DETAIL, b"").decode(errors="replace"),
-            bool(bad.get(api.STORE_ERROR_MAY_HAVE_LANDED, not bad.get(api.STORE_ERROR_RETRY_SAFE))))
+def refusal(bad: Fields) -> Tuple[int, str, bool, str]:
+    """Returns the code and the message of a StoreError, whether the write may have been applied, and the reason. Nodes before 0.3.0 do not
+    report `may_have_landed`, so it is then inferred from `retry_safe`."""
+    code, message = bad[api.STORE_ERROR_ERROR_CODE], bad.get(api.STORE_ERROR_DETAIL, b"").decode(errors="replace")
+    landed = bool(bad.get(api.STORE_ERROR_MAY_HAVE_LANDED, not bad.get(api.STORE_ERROR_RETRY_SAFE)))
+    return code, message, landed, bad.get(api.STORE_ERROR_REASON, b"").decode(errors="replace") or reason_of_older_node(code, message, landed)
+
+
+def is_error(data: bytes) -> bool:
+    """Whether a response holds a StoreError. This is cheaper than decoding it."""
+    at = 12 + _whole(data[4:8], "big")
+    return data[at:at + 3] == b"\x0c\0\1"
 
 
 def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]]:
@@ -145,7 +152,7 @@ def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]
     if end != len(data):
         raise BadFrame("malformed response")
     if data[3] == 3:  # This is a TApplicationException, which means that the node does not know the call.
-        return None, failure(api.ERROR_UNSUPPORTED, UNKNOWN_CALL.encode() + b": " + result.get(1, b""), True)
+        return None, failure(api.ERROR_UNSUPPORTED, b"the node runs an older release that does not support this call: " + result.get(1, b""), True)
     good, bad = result.get(0), result.get(1)
     if not isinstance(good if bad is None else bad, dict):
         raise BadFrame("malformed response: it has no result")

@@ -6,7 +6,7 @@ from typing import Deque, Generic, List, Literal, Optional, Tuple, TypeVar
 
 from . import _api as api
 from ._calls import Calls
-from ._codec import UNKNOWN_CALL, Fields, flag, i32, text
+from ._codec import Fields, flag, i32, text
 from ._entry import Entry, key_text
 from ._rules import Steps, Try
 from ._values import Consistency, level
@@ -14,6 +14,7 @@ from ._waits import PAUSE_MAX, WAIT, Backoff, LongPolls
 from .errors import UNSUPPORTED, Rejected
 
 V = TypeVar("V")
+FEED_SINCE = 9  # the first API version with change feeds
 Kind = Literal["change", "snapshot_begin", "snapshot_end", "progress"]
 Share = Optional[Tuple[int, int]]
 SHARES_MAX = 65536
@@ -89,12 +90,12 @@ class Feed(Generic[V]):
         return request
 
     def changes(self) -> Steps[None]:
-        clock = self.calls.core.clock
+        core, clock = self.calls.core, self.calls.core.clock
         began = clock()
         try:
             page = yield from self.polls.attempt(self.request())
         except Rejected as why:
-            if why.code == UNSUPPORTED and why.args[0].startswith(UNKNOWN_CALL):
+            if why.code == UNSUPPORTED and core.has_node_before(FEED_SINCE, core.ring.nodes + core.ring.seeds):
                 raise Rejected("a change feed needs Ashlar 0.11.0 or later on every node, but a node runs an older release", UNSUPPORTED) from None
             raise
         if page is None:

@@ -52,7 +52,8 @@ def increment(calls: Calls[Any], key: Key, by: int, low: Optional[int], high: Op
     if low is not None and high is not None and low > high:
         raise Rejected(f"min ({low}) must not be greater than max ({high})", INVALID_REQUEST)
     yield from calls.only_serial("increment", raw, limits)
-    request = Try(b"increment", calls.table, fields, api.INCREMENT_REQUEST_OPTIONS, WRITE, new_id())
+    request = Try(b"increment", calls.table, fields, api.INCREMENT_REQUEST_OPTIONS, WRITE, new_id(),
+                  flag(api.INCREMENT_REQUEST_ADDS_TTL, True) if ttl else b"")
     try:
         return result((yield from calls.send(request, raw, limits)), by, low, high)
     except OutcomeUnknown as unknown:

@@ -123,7 +123,7 @@ class Lease:
                     self.unknown = why
             left = end - self.clock()
             if left <= 0 and failure:
-                raise Unavailable(f"the lock was not acquired within {seconds:g} s: {failure.args[0]}", failure.code, failure.tries)
+                raise Unavailable(f"the lock was not acquired within {seconds:g} s: {failure.args[0]}", failure.code, failure.tries, failure.reason)
             if left <= 0:
                 raise KeyTaken(f"another client still holds the lock after {seconds:g} s: try again later, or use a longer wait", CONFLICT)
             if failure:

@@ -44,7 +44,7 @@ def each(work: Callable[[Any], Fields], item: Any, at: Batch) -> Fields:
     try:
         return {at.status: api.STATUS_OK, **work(item)}
     except Refused as why:
-        return {at.status: api.STATUS_FAILED, at.code: why.code, at.detail: str(why).encode(), at.safe: True}
+        return {at.status: api.STATUS_FAILED, at.code: why.code, at.detail: str(why).encode(), at.safe: True, at.reason: why.reason.encode()}
 
 
 class Table:
@@ -90,13 +90,14 @@ class Place:
                     self.check_level(self.table(wanted), wanted[OPTIONS[call]])
                 return getattr(self, call)(wanted), None
             except Refused as why:
-                return None, codec.failure(why.code, str(why).encode(), True)
+                return None, codec.failure(why.code, str(why).encode(), True, why.reason)
 
     @staticmethod
     def check_level(table: Table, options: Fields) -> None:
         level = options.get(api.REQUEST_OPTIONS_CONSISTENCY, {}).get(api.CONSISTENCY_LEVEL, api.LEVEL_QUORUM)
         if table.resolver == "serial" and level != api.LEVEL_QUORUM:
-            raise Refused(INVALID_REQUEST, "a serial table needs a majority for every request: leave out the consistency level, or use quorum")
+            raise Refused(INVALID_REQUEST, "a serial table needs a majority for every request: leave out the consistency level, or use quorum",
+                          api.REASON_QUORUM_REQUIRED)
 
     def table(self, wanted: Fields) -> Table:
         name = wanted[TABLE].decode()
@@ -111,7 +112,7 @@ class Place:
             raise Refused(INVALID_REQUEST, "the key must not be empty")
         if len(key) + len(value) > self.entry_bytes:
             raise Refused(INVALID_REQUEST, f"key and value have {len(key) + len(value)} bytes together, over the limit of {self.entry_bytes} "
-                                           "(limits.entry_bytes): if your nodes allow more, connect to memory://?entry_bytes=N")
+                                           "(limits.entry_bytes): if your nodes allow more, connect to memory://?entry_bytes=N", api.REASON_ENTRY_TOO_LARGE)
         return table, key
 
     def now(self) -> int:
@@ -163,7 +164,8 @@ class Place:
         if life > TTL_MAX * 1_000_000:
             raise Refused(INVALID_REQUEST, "the time of a touch must not exceed 1,000 years")
         if table.resolver in ("crdt", "serial"):
-            raise Refused(UNSUPPORTED if table.resolver == "serial" else INVALID_REQUEST, f"a table with the resolver {table.resolver} does not support touch")
+            raise Refused(UNSUPPORTED if table.resolver == "serial" else INVALID_REQUEST, f"a table with the resolver {table.resolver} does not support touch",
+                          api.REASON_TOUCH_UNSUPPORTED)
         now = int(time.time() * 1e6)
         expiring = [one for one in cell.alive() if one.expires]
         if any(one.expires < now + life for one in expiring):
@@ -175,7 +177,7 @@ class Place:
         now = int(time.time() * 1e6)
         if expires:
             if expires <= now:
-                raise Refused(INVALID_REQUEST, "expires_us is in the past")
+                raise Refused(INVALID_REQUEST, "expires_us is in the past", api.REASON_ALREADY_EXPIRED)
             return expires
         seconds = table.ttl if ttl is None else ttl
         if seconds > TTL_MAX:
@@ -188,7 +190,7 @@ class Place:
             context = cell.context()
         elif saw_nothing(context) and len(cell.alive()) >= SIBLINGS_MAX:
             raise Refused(INVALID_REQUEST, f"the key has {len(cell.alive())} siblings, the limit is {SIBLINGS_MAX} (limits.siblings_refuse): "
-                                           "read it and write with the context of the read")
+                                           "read it and write with the context of the read", api.REASON_TOO_MANY_SIBLINGS)
         table.log.record(key)
         return cell.replace(context, value, self.now(), end)
 
@@ -198,7 +200,7 @@ class Place:
         if table.resolver == "crdt" and value.startswith(MARK):
             return self.operate(table, key, value)
         if wanted.get(api.PUT_REQUEST_OPERATION):
-            raise Refused(INVALID_REQUEST, "this is not a CRDT table: create one with create_table(..., resolver=\"crdt\")")
+            raise Refused(INVALID_REQUEST, "this is not a CRDT table: create one with create_table(..., resolver=\"crdt\")", api.REASON_NOT_CRDT_TABLE)
         end = self.end(table, wanted.get(api.PUT_REQUEST_TTL_S), wanted.get(api.PUT_REQUEST_TTL_MS), wanted.get(api.PUT_REQUEST_EXPIRES_US))
         return {api.PUT_RESPONSE_CONTEXT: self.write(table, key, value, wanted.get(api.PUT_REQUEST_CONTEXT, b""), end)}
 
@@ -242,7 +244,7 @@ class Place:
             return response(api.INCREMENT_NOT_A_NUMBER)
         value = int(digits)
         # A counter without an expiry time gets the request's TTL, even if the increment then fails its bounds check.
-        if held and not held[0].expires and wanted.get(api.INCREMENT_REQUEST_TTL_S):
+        if held and not held[0].expires and wanted.get(api.INCREMENT_REQUEST_ADDS_TTL):
             self.write(table, key, digits, b"", end)
             held = table.cell(key).alive()
         total = value + wanted[api.INCREMENT_REQUEST_AMOUNT]

@@ -6,7 +6,7 @@ import json
 from typing import Any, Dict, List, NamedTuple, Tuple
 
 from ._values import MARK
-from .errors import INVALID_REQUEST
+from .errors import INVALID_REQUEST, AshlarError
 
 VERBS = {1: "counter", 2: "set", 3: "set", 4: "register", 5: ""}
 Path = Tuple[bytes, ...]
@@ -17,9 +17,9 @@ VALUE_BYTES_MAX, LEAF_BYTES = 1 << 20, 8  # a node's default size limit for a CR
 
 
 class Refused(Exception):
-    def __init__(self, code: int, why: str) -> None:
+    def __init__(self, code: int, why: str, reason: str = "") -> None:
         super().__init__(why)
-        self.code = code
+        self.code, self.reason = code, reason or AshlarError(why, code).reason
 
 
 class Step(NamedTuple):

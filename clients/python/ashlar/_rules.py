@@ -70,14 +70,12 @@ class Elsewhere(Lost):
 class Revoked(Lost):
     """The node refused the request, because the certificate with which the connection was opened has been revoked."""
 
-    TEXT = b" been revoked"  # Only the text distinguishes this error from a missing permission.
-
     def __init__(self, failure: Fields) -> None:
         super().__init__(codec.refusal(failure)[1], False, failure)
 
-    @classmethod
-    def matches(cls, failure: Fields) -> bool:
-        return failure[api.STORE_ERROR_ERROR_CODE] == NOT_AUTHORIZED and cls.TEXT in failure.get(api.STORE_ERROR_DETAIL, b"")
+    @staticmethod
+    def matches(failure: Fields) -> bool:
+        return codec.refusal(failure)[3] == api.REASON_REVOKED
 
     def outcome(self, request: Try, opened: float) -> Lost:
         """Returns what to raise for a connection that was opened at that time. A new connection may present a renewed certificate, so the
@@ -274,7 +272,7 @@ class Core(Nodes):
                     walk = walk[:turn + 1] + sorted(walk[turn + 1:], key=lambda one: one not in self.known)
             else:
                 if bad:
-                    code, sentence, landed = codec.refusal(bad)
+                    code, sentence, landed, _ = codec.refusal(bad)
                     if code == NOT_FOUND and self.new_tables.get(request.table, 0.0) > now:
                         code = UNAVAILABLE
                     if request.kind and landed:
@@ -319,11 +317,11 @@ class Core(Nodes):
                 # once the permissions have been granted.
                 if code == NOT_AUTHORIZED and request.kind == OVERWRITE:
                     self.unread.pop(request.table, None)
-                raise self.failure(why, code, request.landed, tries) from None
+                raise self.failure(why, code, request.landed, tries, bad) from None
             if wait > 0:
                 yield wait
                 if self.closed:
-                    raise self.failure("the store was closed during the call", code, request.landed, tries) from None
+                    raise self.failure("the store was closed during the call", code, request.landed, tries, bad) from None
             # No attempt was applied, so the retry can have a new request ID. A serial table might reject the old ID as too old if the key
             # is written often.
             if request.settle and not request.landed:
@@ -363,13 +361,13 @@ class Core(Nodes):
         self.budget -= 1
         return ""
 
-    def failure(self, why: str, code: int, landed: str, tries: List[Tuple[str, str]]) -> AshlarError:
-        code = max(code, 0)
+    def failure(self, why: str, code: int, landed: str, tries: List[Tuple[str, str]], bad: Optional[Fields] = None) -> AshlarError:
+        code, reason = max(code, 0), codec.refusal(bad)[3] if bad and bad[api.STORE_ERROR_ERROR_CODE] == code else ""
         if landed:
-            return OutcomeUnknown(f"the write may or may not have been applied: {why}", code, tries)
+            return OutcomeUnknown(f"the write may or may not have been applied: {why}", code, tries, reason)
         if code and code not in LATER and code not in ELSEWHERE and code != NO_SPACE:
-            return rejection(tries[-1][1], code, tries[:-1])
-        return Unavailable(why, code, tries)
+            return rejection(tries[-1][1], code, tries[:-1], reason)
+        return Unavailable(why, code, tries, reason)
 
     def traced(self) -> bytes:
         try:

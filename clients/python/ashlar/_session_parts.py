@@ -9,11 +9,11 @@ from __future__ import annotations
 import zlib
 from typing import Collection, List, Optional, Tuple
 
-from ._calls import Calls
+from ._calls import CROWDED, Calls
 from ._entry import VALUE, Entry
 from ._rules import Steps
 from ._session_records import COMPRESSED, Compressed, Keys, Record, record_of, values_of
-from .errors import INVALID_REQUEST, AshlarError
+from .errors import AshlarError
 
 GROWN_MAX = 64 << 10  # the size in characters up to which such a session may keep growing
 COUNT_BYTES = 24  # the room that a head needs for "written"
@@ -65,7 +65,7 @@ def save_in_parts(calls: Calls[Record], entry: Entry[Record], head: Record, part
             yield from save(Entry(calls, entry.key_bytes, [], b""), part)
             written += 1
     except AshlarError as why:
-        if why.code != INVALID_REQUEST or " siblings" not in str(why):
+        if why.reason not in CROWDED:
             raise
     yield from save(entry, Compressed(head, written=written))
     for part in parts[written:]:

@@ -10,18 +10,20 @@ import contextlib
 import time
 from typing import Any, Callable, Collection, Dict, List, Mapping, NamedTuple, Optional
 
+from . import _api as api
 from ._calls import SPARE, Calls, is_write_refused
 from ._entry import Entry
 from ._rules import Steps
 from ._session_owner import Owner, mark_in
 from ._session_parts import divided, grows_too_large, save_in_parts, wait_for_parts
 from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, values_of
-from .errors import INVALID_REQUEST, NO_SPACE, AshlarError
+from .errors import NO_SPACE, AshlarError
 
 Values = Dict[str, Any]
 MARGIN = 120    # seconds by which an end marker outlives its session, so that it outlasts the write of a request in progress
 BLIND_MARKER_TTL = 86400  # the TTL of the end marker for a session that seems to be missing, and whose lifetime is therefore unknown
 NAME_MAX = 250  # the longest session ID that is looked up, in characters
+TOO_LARGE = (api.REASON_ENTRY_TOO_LARGE, api.REASON_REQUEST_TOO_LARGE, api.REASON_SIBLINGS_TOO_LARGE)
 ADOPTED = "owner of "  # the prefix of the key that records which application has adopted a session without an owner
 
 
@@ -139,7 +141,7 @@ class Sessions:
                 return (yield from self.calls.save(entry, life.ttl, None, None))
             except AshlarError as why:  # After a lost response, the rejection of the retry arrives as OutcomeUnknown.
                 entry.value, rejection = there, why
-                if why.code != INVALID_REQUEST:
+                if why.reason not in TOO_LARGE:
                     raise
         may_divide = carried or len(entry._versions) > 1 and not grows_too_large(there, forms[0])
         division = divided(self.calls, entry, forms[0], carried) if may_divide else None

@@ -18,7 +18,6 @@ from ._rules import OPERATION, TOO_LATE, Core, Elsewhere, Lost, Revoked, Steps, 
 from .errors import AshlarError
 
 CALLS_MAX = 128  # The limit of concurrent calls per connection. Nodes respond in order, so a slow call delays all those behind it.
-REFUSAL_MAX = 4096  # A response of this many bytes or more is not searched for the refusal of a revoked certificate.
 
 
 class Connection(asyncio.Protocol):
@@ -78,7 +77,7 @@ class Connection(asyncio.Protocol):
                 break
             frame, at = data[at + 4:end], end
             number = codec.number_of(frame)
-            if len(frame) < REFUSAL_MAX and Revoked.TEXT in frame and self.end_if_revoked(frame, number):
+            if codec.is_error(frame) and self.end_if_revoked(frame, number):
                 return
             call = self.waiting.pop(number, None)
             if call and not call.done():

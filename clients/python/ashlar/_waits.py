@@ -122,7 +122,7 @@ class LongPolls:
         good: Optional[Fields] = None
         try:
             good, bad = yield request
-            code, sentence, _ = codec.refusal(bad) if bad else (0, "", False)
+            code, sentence = codec.refusal(bad)[:2] if bad else (0, "")
         except Elsewhere:
             self.node = ""
             return (yield from self.exchange(request))
@@ -139,7 +139,7 @@ class LongPolls:
         core.report(request, self.failures + 1, code)
         if good is None:
             self.retry_after = (bad or {}).get(api.STORE_ERROR_RETRY_AFTER_MS, 0) / 1000
-            raise core.failure("the call failed", code, "", [(node, sentence)])
+            raise core.failure("the call failed", code, "", [(node, sentence)], bad)
         return good
 
 

@@ -1,10 +1,12 @@
 """The library's exceptions, grouped by what the caller should do next. Their messages never contain keys or stored values."""
 from __future__ import annotations
 
-from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from . import _api as api
-from ._entry import Entry
+
+if TYPE_CHECKING:
+    from ._entry import Entry
 
 # The API's error codes. ashlar.thrift documents them as ERROR_*.
 INVALID_REQUEST = api.ERROR_INVALID_REQUEST
@@ -19,19 +21,34 @@ CONFLICT = api.ERROR_CONFLICT
 UNSUPPORTED = api.ERROR_UNSUPPORTED
 NOT_FOUND = api.ERROR_NOT_FOUND
 CLOSED = api.ERROR_CLOSED
+_CODE_NAMES = {code: name.removeprefix("ERROR_").lower() for name, code in vars(api).items() if name.startswith("ERROR_")}
+
+
+def reason_of_older_node(code: int, message: str, landed: bool) -> str:
+    """Derives the reason for an error from a node before 0.16.0, which sends none. No other function may look at a message."""
+    if code == INVALID_REQUEST and landed:
+        return api.REASON_OUTCOME_UNKNOWN
+    phrases = {NOT_AUTHORIZED: {" been revoked": api.REASON_REVOKED},
+               INVALID_REQUEST: {"limits.siblings_refuse": api.REASON_TOO_MANY_SIBLINGS, "blind puts": api.REASON_BLIND_PUT,
+                                 " siblings": api.REASON_SIBLINGS_TOO_LARGE, "limits.entry_bytes": api.REASON_ENTRY_TOO_LARGE,
+                                 "expires_us": api.REASON_ALREADY_EXPIRED, "every request needs a majority": api.REASON_QUORUM_REQUIRED,
+                                 "with a new": api.REASON_REQUEST_ID_TOO_OLD}}
+    return next((reason for phrase, reason in phrases.get(code, {}).items() if phrase in message), "")
 
 
 class AshlarError(Exception):
     """The base class of the library's errors.
 
     code    the API's error code (ERROR_*), or 0 if no node returned one
+    reason  a stable name for the cause (REASON_*), such as "entry_too_large"; otherwise the code's name in lower case, or "" without a code
     tries   each node that was tried, with its error
     failed  after a batch call, the keys that failed and their errors
     """
 
-    def __init__(self, why: str, code: int = 0, tries: Sequence[Tuple[str, str]] = ()) -> None:
+    def __init__(self, why: str, code: int = 0, tries: Sequence[Tuple[str, str]] = (), reason: str = "") -> None:
         super().__init__(why)
         self.code, self.tries = code, list(tries)
+        self.reason: str = reason or _CODE_NAMES.get(code, "")
         self.failed: Dict[str, AshlarError] = {}
 
     def __str__(self) -> str:
@@ -71,9 +88,9 @@ class NotANumber(Rejected):
     """The key of an increment holds something other than a 64-bit decimal integer, so nothing changed."""
 
 
-def rejection(why: str, code: int, tries: Sequence[Tuple[str, str]] = ()) -> Rejected:
+def rejection(why: str, code: int, tries: Sequence[Tuple[str, str]] = (), reason: str = "") -> Rejected:
     """Returns the exception for a permanent error from a node."""
-    return (NotAuthorized if code == NOT_AUTHORIZED else Rejected)(why, code, tries)
+    return (NotAuthorized if code == NOT_AUTHORIZED else Rejected)(why, code, tries, reason)
 
 
 class Unavailable(AshlarError):

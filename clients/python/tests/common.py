@@ -170,7 +170,7 @@ def error_answer(failure):
     if isinstance(failure, ashlar.OutcomeUnknown):
         unknown[:] = [failure]
     name = next(name for kind, name in names.items() if isinstance(failure, kind))
-    out = {"error": name, "detail": str(failure), "code": getattr(failure, "code", 0)}
+    out = {"error": name, "detail": str(failure), "code": getattr(failure, "code", 0), "reason": getattr(failure, "reason", "")}
     if isinstance(failure, ashlar.NotAuthorized):
         out["not_authorized"] = True
     if isinstance(failure, ashlar.OutOfBounds):
@@ -179,6 +179,7 @@ def error_answer(failure):
         out["values"] = [said(one) for one in failure.values]
     if getattr(failure, "failed", None):
         out["failed"] = list(failure.failed)
+        out["reasons"] = {key: one.reason for key, one in failure.failed.items()}
     return out
 
 

@@ -389,14 +389,19 @@ func replyTo(out any, err error) answer {
 	var known *ashlar.Error
 	if errors.As(err, &known) {
 		result["code"] = known.Code
+		result["reason"] = known.Reason()
 		if errors.Is(err, ashlar.ErrOutOfBounds) && errors.Is(err, ashlar.ErrRejected) {
 			result["value"] = fmt.Sprint(known.Value)
 		}
 		var failed []string
-		for key := range known.Failed {
+		reasons := map[string]ashlar.Reason{}
+		for key, why := range known.Failed {
+			if one := (*ashlar.Error)(nil); errors.As(why, &one) {
+				reasons[textOf(key)] = one.Reason()
+			}
 			failed = append(failed, textOf(key))
 		}
-		result["failed"] = failed
+		result["failed"], result["reasons"] = failed, reasons
 	}
 	return result
 }

@@ -70,6 +70,7 @@ final class Api {
     static final int INCREMENT_REQUEST_TTL_S = 6;
     static final int INCREMENT_REQUEST_OPTIONS = 8;
     static final int INCREMENT_REQUEST_TTL_MS = 9;
+    static final int INCREMENT_REQUEST_ADDS_TTL = 10;
 
     static final int INCREMENT_RESPONSE_OUTCOME = 2;
     static final int INCREMENT_RESPONSE_VALUE = 3;
@@ -84,6 +85,7 @@ final class Api {
     static final int MULTI_GET_ITEM_DETAIL = 7;
     static final int MULTI_GET_ITEM_RETRY_SAFE = 8;
     static final int MULTI_GET_ITEM_RETRY_AFTER_MS = 9;
+    static final int MULTI_GET_ITEM_REASON = 10;
 
     static final int MULTI_GET_REQUEST_KEYS = 2;
     static final int MULTI_GET_REQUEST_OPTIONS = 3;
@@ -97,6 +99,7 @@ final class Api {
     static final int MULTI_PUT_ITEM_RETRY_SAFE = 7;
     static final int MULTI_PUT_ITEM_RETRY_AFTER_MS = 8;
     static final int MULTI_PUT_ITEM_MAY_HAVE_LANDED = 9;
+    static final int MULTI_PUT_ITEM_REASON = 10;
 
     static final int MULTI_PUT_REQUEST_ITEMS = 2;
     static final int MULTI_PUT_REQUEST_OPTIONS = 3;
@@ -200,6 +203,7 @@ final class Api {
     static final int STORE_ERROR_RETRY_AFTER_MS = 4;
     static final int STORE_ERROR_ACHIEVED = 5;
     static final int STORE_ERROR_MAY_HAVE_LANDED = 6;
+    static final int STORE_ERROR_REASON = 7;
 
     static final int VERSION_VALUE_VALUE = 1;
     static final int VERSION_VALUE_WRITTEN_US = 2;

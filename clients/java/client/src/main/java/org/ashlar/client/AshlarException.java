@@ -1,6 +1,7 @@
 package org.ashlar.client;
 
 import java.util.Collections;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -12,25 +13,34 @@ public abstract sealed class AshlarException extends RuntimeException
     private static final long serialVersionUID = 1;
 
     /** The message without the introduction that a subclass may add. */
-    final String reason;
+    final String detail;
     /** The error code. */
     private final ErrorCode code;
+    /** The specific reason, or null or empty if the code says it all. */
+    private String specificReason;
     private transient Map<String, AshlarException> failedKeys;
 
-    AshlarException(ErrorCode code, String introduction, String reason, Throwable cause) {
-        super(introduction + reason, cause);
+    AshlarException(ErrorCode code, String introduction, String detail, Throwable cause) {
+        super(introduction + detail, cause);
         this.code = code;
-        this.reason = reason;
+        this.detail = detail;
     }
 
     /** Returns the exception for a request that has finally failed. */
-    static AshlarException of(ErrorCode code, boolean mayBeApplied, String reason, Throwable cause) {
+    static AshlarException of(ErrorCode code, String reason, boolean mayBeApplied, String detail, Throwable cause) {
         if (mayBeApplied) {
-            return new OutcomeUnknownException(code, reason, cause, null);
+            return new OutcomeUnknownException(code, detail, cause, null).because(reason);
         } else if (code == ErrorCode.NONE || code == ErrorCode.NO_SPACE || code.isTransient()) {
-            return new UnavailableException(code, reason, cause);
+            return new UnavailableException(code, detail, cause).because(reason);
         }
-        return code == ErrorCode.NOT_AUTHORIZED ? new NotAuthorizedException(reason, cause) : new RejectedException(code, reason, cause);
+        return (code == ErrorCode.NOT_AUTHORIZED ? new NotAuthorizedException(detail, cause) : new RejectedException(code, detail, cause))
+                .because(reason);
+    }
+
+    /** Sets the reason of an exception that has not been thrown yet. */
+    final AshlarException because(String reason) {
+        specificReason = reason;
+        return this;
     }
 
     /** Throws one exception for all failed keys of a batch, if there are any. It has the class of the most serious failure. */
@@ -42,8 +52,8 @@ public abstract sealed class AshlarException extends RuntimeException
             cause = cause == null ? failure.getCause() : cause;
         }
         if (worst != null) {
-            String reason = failed.size() + " of " + total + " keys failed (see failedKeys), for example: " + worst.reason;
-            AshlarException summary = of(worst.code, worst instanceof OutcomeUnknownException, reason, cause);
+            String detail = failed.size() + " of " + total + " keys failed (see failedKeys), for example: " + worst.detail;
+            AshlarException summary = of(worst.code, worst.reason(), worst instanceof OutcomeUnknownException, detail, cause);
             summary.failedKeys = Collections.unmodifiableMap(failed);
             throw summary;
         }
@@ -59,6 +69,17 @@ public abstract sealed class AshlarException extends RuntimeException
     /** Returns the error code, which is {@link ErrorCode#NONE} if no node responded. */
     public ErrorCode code() {
         return code;
+    }
+
+    /**
+     * Returns the stable name of the cause: one of {@link Reasons}, or else the name of the code in lower case, or the empty string if
+     * there is no code. Later releases may add reasons, so handle an unknown one by its code.
+     */
+    public String reason() {
+        if (specificReason != null && !specificReason.isEmpty()) {
+            return specificReason;
+        }
+        return code.number() > 0 ? code.name().toLowerCase(Locale.ROOT) : "";
     }
 
     /**

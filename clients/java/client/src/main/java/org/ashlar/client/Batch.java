@@ -163,7 +163,7 @@ final class Batch {
                 request = request(open);
                 results = exchange(deadline, request);
             } catch (AshlarException e) {
-                AshlarException unknown = new OutcomeUnknownException(e.code(), e.reason, e.getCause(), null);
+                AshlarException unknown = new OutcomeUnknownException(e.code(), e.detail, e.getCause(), null).because(e.reason());
                 open.forEach(item -> item.failure = item.mayBeApplied ? unknown : e);
                 return count;
             }
@@ -174,7 +174,7 @@ final class Batch {
         List<Response> results = table.client.send(deadline, request).items;
         if (results.size() != open.size()) {
             String reason = "the node returned " + results.size() + " results for " + open.size() + " keys";
-            throw AshlarException.of(ErrorCode.NONE, request.method.isWrite, reason, null);
+            throw AshlarException.of(ErrorCode.NONE, "", request.method.isWrite, reason, null);
         }
         return results;
     }
@@ -190,7 +190,7 @@ final class Batch {
             NodeError error = item.result.error;
             if (error != null) {
                 item.mayBeApplied |= request.mayBeApplied || request.method.isWrite && error.mayBeApplied();
-                item.failure = AshlarException.of(error.code(), item.mayBeApplied, error.detail(), null);
+                item.failure = AshlarException.of(error.code(), error.reason(), item.mayBeApplied, error.detail(), null);
                 if (error.code().isTransient() && !(item.mayBeApplied && table.client.tables.retryHazard(request) != null)) {
                     retried.add(item);
                     wait = Math.max(wait, error.retryAfter());

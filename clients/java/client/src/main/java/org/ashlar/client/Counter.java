@@ -35,7 +35,8 @@ public final class Counter {
             try {
                 return sum != null ? sum : read(deadline);
             } catch (AshlarException e) {
-                throw new OutcomeUnknownException(e.code(), "the amount was added, but reading the sum failed: " + e.reason, e.getCause(), null);
+                throw new OutcomeUnknownException(e.code(), "the amount was added, but reading the sum failed: " + e.detail, e.getCause(), null)
+                        .because(e.reason());
             }
         });
     }

@@ -149,7 +149,7 @@ final class Dispatch {
                 client.ringFetcher.fetch(deadline, connection, response.epoch);
             }
             // A connection keeps the certificate with which it was opened, and a new connection may present a renewed one.
-            if (response == null && connection.isFromPool && reply.error().isAboutRevokedCertificate()) {
+            if (response == null && connection.isFromPool && reply.error().reason().equals(Reasons.REVOKED)) {
                 throw new AttemptFailure(AttemptFailure.Kind.REROUTE, reply.error().detail());
             }
             isReusable = true;
@@ -203,7 +203,7 @@ final class Dispatch {
             reason = pause(wait, failure.isThrottled() || failure.isUnreached() && !tried.isEmpty());
         }
         if (reason != null) {
-            throw finalFailure(reason, failure.code());
+            throw finalFailure(reason, failure.code(), failure.error == null ? "" : failure.error.reason());
         }
         if (canBeSettled() && !request.mayBeApplied) {
             request.id = RequestIds.next(); // A serial table rejects old IDs for a key that is written often.
@@ -273,16 +273,16 @@ final class Dispatch {
         return deadline.remaining() <= 0 ? TIMED_OUT : null;
     }
 
-    private AshlarException finalFailure(String reason, ErrorCode code) {
+    private AshlarException finalFailure(String why, ErrorCode code, String reason) {
         if (request.overwrites && code == ErrorCode.NOT_AUTHORIZED) {
             client.tables.recordDeniedWrite(request.table);
         }
-        StringBuilder message = new StringBuilder(reason);
+        StringBuilder message = new StringBuilder(why);
         failures.forEach((failure, count) -> message.append("; ").append(failure).append(count > 1 ? " (" + count + " times)" : ""));
         if (request.mayBeApplied && canBeSettled()) {
-            return new OutcomeUnknownException(code, message.toString(), Deadline.interruption(), this::settle);
+            return new OutcomeUnknownException(code, message.toString(), Deadline.interruption(), this::settle).because(reason);
         }
-        return AshlarException.of(code, request.mayBeApplied, message.toString(), Deadline.interruption());
+        return AshlarException.of(code, reason, request.mayBeApplied, message.toString(), Deadline.interruption());
     }
 
     private Response settle() {

@@ -34,9 +34,9 @@ record Expiry(long ttlMillis, long endMicros) {
         return ttlMillis > 0 ? (ttlMillis + 999) / 1000 : Math.max(1, (endMicros - Time.epochMicros() - 1) / 1_000_000 + 1);
     }
 
-    /** Whether the node may have rejected a write because this expiry has already passed by the node's clock. */
+    /** Whether the node has rejected this expiry as past, or a serial table the request ID as too old. */
     boolean mayExplain(RejectedException rejection) {
-        return endMicros > 0 && rejection.code() == ErrorCode.INVALID_REQUEST;
+        return endMicros > 0 && (rejection.reason().equals(Reasons.ALREADY_EXPIRED) || rejection.reason().equals(Reasons.REQUEST_ID_TOO_OLD));
     }
 
     /**

@@ -47,6 +47,7 @@ public final class Increment {
         table.requireSerial(deadline, "increment", key);
         Request request = table.request(Method.INCREMENT, key);
         request.fields = (out, hello) -> write(out);
+        request.trailer = out -> out.flag(Api.INCREMENT_REQUEST_ADDS_TTL, expiry.ttlMillis() > 0);
         try {
             return resultOf(table.client.send(deadline, request));
         } catch (OutcomeUnknownException e) {

@@ -4,7 +4,7 @@ package org.ashlar.client;
 public final class NotANumberException extends RejectedException {
     private static final long serialVersionUID = 1;
 
-    NotANumberException(String reason) {
-        super(reason);
+    NotANumberException(String detail) {
+        super(detail);
     }
 }

@@ -4,7 +4,7 @@ package org.ashlar.client;
 public final class NotAuthorizedException extends RejectedException {
     private static final long serialVersionUID = 1;
 
-    NotAuthorizedException(String reason, Throwable cause) {
-        super(ErrorCode.NOT_AUTHORIZED, reason, cause);
+    NotAuthorizedException(String detail, Throwable cause) {
+        super(ErrorCode.NOT_AUTHORIZED, detail, cause);
     }
 }

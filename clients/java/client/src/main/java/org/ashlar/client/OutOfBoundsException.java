@@ -12,8 +12,8 @@ public final class OutOfBoundsException extends RejectedException {
     /** The key's remaining TTL, or null. */
     private final Duration expiresIn;
 
-    OutOfBoundsException(String reason, Counted current) {
-        super(ErrorCode.CONFLICT, reason, null);
+    OutOfBoundsException(String detail, Counted current) {
+        super(ErrorCode.CONFLICT, detail, null);
         value = current.value();
         expiresIn = current.expiresIn().orElse(null);
     }

@@ -9,8 +9,8 @@ public final class OutcomeUnknownException extends AshlarException {
 
     private final transient Supplier<Response> settler; // null if the write cannot be settled
 
-    OutcomeUnknownException(ErrorCode code, String reason, Throwable cause, Supplier<Response> settler) {
-        super(code, "the write may or may not have been applied: ", reason, cause);
+    OutcomeUnknownException(ErrorCode code, String detail, Throwable cause, Supplier<Response> settler) {
+        super(code, "the write may or may not have been applied: ", detail, cause);
         this.settler = settler;
     }
 
@@ -47,7 +47,7 @@ public final class OutcomeUnknownException extends AshlarException {
         try {
             return settler.get();
         } catch (AshlarException e) {
-            throw new OutcomeUnknownException(e.code(), "settling it failed: " + e.reason, e.getCause(), settler);
+            throw new OutcomeUnknownException(e.code(), "settling it failed: " + e.detail, e.getCause(), settler).because(e.reason());
         }
     }
 }

@@ -4,7 +4,7 @@ package org.ashlar.client;
 public final class OverflowException extends RejectedException {
     private static final long serialVersionUID = 1;
 
-    OverflowException(String reason) {
-        super(reason);
+    OverflowException(String detail) {
+        super(detail);
     }
 }

@@ -75,7 +75,7 @@ final class RawTable {
     void requireSerial(Deadline deadline, String call, byte[] key) {
         if (!isSerial() && !readContext(deadline, key).isSerial) {
             throw new RejectedException(ErrorCode.UNSUPPORTED, call + " requires a serial table, and " + name
-                    + " is not one: create one with `ashlar table create NAME --resolver serial`", null);
+                    + " is not one: create one with `ashlar table create NAME --resolver serial`", null).because(Reasons.NOT_SERIAL_TABLE);
         }
     }
 

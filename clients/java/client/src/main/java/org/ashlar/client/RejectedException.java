@@ -6,16 +6,22 @@ public sealed class RejectedException extends AshlarException
     private static final long serialVersionUID = 1;
 
     /** Creates an exception with the code {@link ErrorCode#INVALID_REQUEST}, for a library that builds on this one and has limits of its own. */
-    public RejectedException(String reason) {
-        this(ErrorCode.INVALID_REQUEST, reason, null);
+    public RejectedException(String detail) {
+        this(ErrorCode.INVALID_REQUEST, detail, null);
     }
 
-    RejectedException(ErrorCode code, String reason, Throwable cause) {
-        super(code, "", reason, cause);
+    /** Does the same as {@link #RejectedException(String)}, with one of the {@link Reasons}. */
+    public RejectedException(String detail, String reason) {
+        this(detail);
+        because(reason);
+    }
+
+    RejectedException(ErrorCode code, String detail, Throwable cause) {
+        super(code, "", detail, cause);
     }
 
     /** Whether others have added too many siblings since the read. The write can then succeed after a new read. */
     boolean isAboutTooManySiblings() {
-        return code() == ErrorCode.INVALID_REQUEST && reason.contains(" siblings");
+        return reason().equals(Reasons.TOO_MANY_SIBLINGS) || reason().equals(Reasons.SIBLINGS_TOO_LARGE);
     }
 }

@@ -83,8 +83,8 @@ final class Removal {
         if (failure == null) {
             return removed.get();
         }
-        throw removed.get() == 0 ? failure : AshlarException.of(failure.code(), failure instanceof OutcomeUnknownException,
-                removed + " keys were removed before the call failed; call it again to remove the rest: " + failure.reason, failure.getCause());
+        throw removed.get() == 0 ? failure : AshlarException.of(failure.code(), failure.reason(), failure instanceof OutcomeUnknownException,
+                removed + " keys were removed before the call failed; call it again to remove the rest: " + failure.detail, failure.getCause());
     }
 
     private void removeScanned(Response entry) {

@@ -11,16 +11,18 @@ final class Response {
     static final byte[] EMPTY = {};
 
     /** The field IDs of a struct that can describe an error, with 0 for a field that it lacks. */
-    private record ItemLayout(int status, int values, int context, int code, int detail, int retrySafe, int retryAfter, int landed, int achieved) {}
+    private record ItemLayout(int status, int values, int context, int code, int detail, int retrySafe, int retryAfter, int landed, int achieved,
+            int reason) {}
 
     private static final ItemLayout GET_ITEM = new ItemLayout(Api.MULTI_GET_ITEM_STATUS, Api.MULTI_GET_ITEM_VALUES,
             Api.MULTI_GET_ITEM_CONTEXT, Api.MULTI_GET_ITEM_ERROR_CODE, Api.MULTI_GET_ITEM_DETAIL, Api.MULTI_GET_ITEM_RETRY_SAFE,
-            Api.MULTI_GET_ITEM_RETRY_AFTER_MS, 0, Api.MULTI_GET_ITEM_ACHIEVED);
+            Api.MULTI_GET_ITEM_RETRY_AFTER_MS, 0, Api.MULTI_GET_ITEM_ACHIEVED, Api.MULTI_GET_ITEM_REASON);
     private static final ItemLayout PUT_ITEM = new ItemLayout(Api.MULTI_PUT_ITEM_STATUS, 0, 0, Api.MULTI_PUT_ITEM_ERROR_CODE,
             Api.MULTI_PUT_ITEM_DETAIL, Api.MULTI_PUT_ITEM_RETRY_SAFE, Api.MULTI_PUT_ITEM_RETRY_AFTER_MS,
-            Api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, Api.MULTI_PUT_ITEM_ACHIEVED);
+            Api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, Api.MULTI_PUT_ITEM_ACHIEVED, Api.MULTI_PUT_ITEM_REASON);
     private static final ItemLayout STORE_ERROR = new ItemLayout(0, 0, 0, Api.STORE_ERROR_ERROR_CODE, Api.STORE_ERROR_DETAIL,
-            Api.STORE_ERROR_RETRY_SAFE, Api.STORE_ERROR_RETRY_AFTER_MS, Api.STORE_ERROR_MAY_HAVE_LANDED, Api.STORE_ERROR_ACHIEVED);
+            Api.STORE_ERROR_RETRY_SAFE, Api.STORE_ERROR_RETRY_AFTER_MS, Api.STORE_ERROR_MAY_HAVE_LANDED, Api.STORE_ERROR_ACHIEVED,
+            Api.STORE_ERROR_REASON);
 
     byte[] key = EMPTY;
     List<Version> versions = List.of();
@@ -161,6 +163,7 @@ final class Response {
         Response item = new Response();
         boolean hasFailed = layout.status == 0;
         ErrorCode code = ErrorCode.NONE;
+        String reason = "";
         String detail = "";
         boolean isRetrySafe = false;
         long retryAfter = 0;
@@ -176,6 +179,8 @@ final class Response {
                 item.readAchieved(in);
             } else if (id == layout.code) {
                 code = ErrorCode.of(in.i32());
+            } else if (id == layout.reason) {
+                reason = in.text();
             } else if (id == layout.detail) {
                 detail = in.text();
             } else if (id == layout.retrySafe) {
@@ -189,7 +194,9 @@ final class Response {
             }
         }
         if (hasFailed) {
-            item.error = new NodeError(code, detail, retryAfter, mayBeApplied == null ? !isRetrySafe : mayBeApplied, item.timing);
+            boolean landed = mayBeApplied == null ? !isRetrySafe : mayBeApplied;
+            reason = reason.isEmpty() ? NodeError.reasonOfOlderNode(code, detail, landed) : reason;
+            item.error = new NodeError(code, reason, detail, retryAfter, landed, item.timing);
         }
         return item;
     }

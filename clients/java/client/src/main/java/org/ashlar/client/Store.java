@@ -42,6 +42,11 @@ public final class Store implements AutoCloseable {
         ping(Deadline.checkedTimeout(timeout));
     }
 
+    /** Returns whether {@link #close} has been called. */
+    public boolean isClosed() {
+        return client.background.isClosed();
+    }
+
     private void ping(long timeout) {
         Request request = new Request(Method.HELLO, "", null, Consistency.DEFAULT);
         request.fields = (out, hello) -> Hello.writeRequest(out);

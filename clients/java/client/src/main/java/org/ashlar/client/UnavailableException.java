@@ -4,7 +4,7 @@ package org.ashlar.client;
 public final class UnavailableException extends AshlarException {
     private static final long serialVersionUID = 1;
 
-    UnavailableException(ErrorCode code, String reason, Throwable cause) {
-        super(code, "", reason, cause);
+    UnavailableException(ErrorCode code, String detail, Throwable cause) {
+        super(code, "", detail, cause);
     }
 }

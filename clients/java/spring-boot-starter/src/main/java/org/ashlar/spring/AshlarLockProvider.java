@@ -36,11 +36,13 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
     private static final int MAX_ATTEMPTS = 3;
 
+    private final Store store;
     private final Table<String> table;
 
     /** Creates a lock provider. This sends no request. */
     public AshlarLockProvider(Store store, String table) {
         Assert.hasText(table, "the name of the lock table must not be empty");
+        this.store = store;
         this.table = store.table(table, Values.text()).withConsistency(Consistency.DEFAULT); // A serial table rejects other levels.
     }
 
@@ -86,7 +88,7 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
     }
 
     /** Makes a call even in an interrupted thread, and repeats it after an outage, because giving up would leave the lock held for nothing. */
-    private static <T> T persistently(Supplier<T> call) {
+    private <T> T persistently(Supplier<T> call) {
         boolean wasInterrupted = false;
         try {
             for (int attempt = 1;; attempt++) {
@@ -174,9 +176,8 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
     }
 
     /** A closed store fails like an outage, but retrying would only delay the application's exit. */
-    private static boolean isOutage(AshlarException failure) {
-        return (failure instanceof UnavailableException || failure instanceof OutcomeUnknownException)
-                && !failure.getMessage().contains("the store was closed");
+    private boolean isOutage(AshlarException failure) {
+        return (failure instanceof UnavailableException || failure instanceof OutcomeUnknownException) && !store.isClosed();
     }
 
     /** Returns false if the thread is interrupted. */

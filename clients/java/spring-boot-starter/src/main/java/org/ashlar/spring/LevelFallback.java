@@ -2,6 +2,7 @@ package org.ashlar.spring;
 
 import java.util.function.Function;
 import org.ashlar.client.Consistency;
+import org.ashlar.client.Reasons;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Table;
 
@@ -21,7 +22,7 @@ final class LevelFallback {
         try {
             return call.apply(table);
         } catch (RejectedException e) {
-            if (!Rejections.needsMajority(e)) {
+            if (!e.reason().equals(Reasons.QUORUM_REQUIRED)) {
                 throw e;
             }
             table = table.withConsistency(Consistency.DEFAULT);

@@ -17,6 +17,7 @@ import org.ashlar.client.AshlarException;
 import org.ashlar.client.Entry;
 import org.ashlar.client.ErrorCode;
 import org.ashlar.client.OutcomeUnknownException;
+import org.ashlar.client.Reasons;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Table;
 import org.ashlar.client.UnavailableException;
@@ -72,7 +73,7 @@ final class SessionTable {
             try {
                 return readAndWrite.get();
             } catch (RejectedException e) {
-                if (attempt == MAX_ATTEMPTS || !Rejections.hasTooManySiblings(e)) {
+                if (attempt == MAX_ATTEMPTS || !e.reason().equals(Reasons.TOO_MANY_SIBLINGS)) {
                     throw e;
                 }
             }
@@ -190,7 +191,7 @@ final class SessionTable {
             save(read, recordOf(read).withValues(values, SessionRecord.TOMBSTONE_BYTES), ttlFor(read, values, renewal));
         } catch (RejectedException e) {
             tooLarge.addSuppressed(e);
-            throw Rejections.hasTooManySiblings(e) ? e : tooLarge;
+            throw e.reason().equals(Reasons.TOO_MANY_SIBLINGS) ? e : tooLarge;
         }
     }
 
@@ -211,7 +212,8 @@ final class SessionTable {
             requireWithinMaximum(leanBytes, limit);
         }
         return SessionParts.of(record, stored, maxBytes).or(() -> SessionParts.of(lean, stored, maxBytes)).orElseThrow(() -> new RejectedException(
-                "the session was not saved, because one of its attributes does not fit into " + limit + " bytes (limits.entry_bytes)" + REMEDY));
+                "the session was not saved, because one of its attributes does not fit into " + limit + " bytes (limits.entry_bytes)" + REMEDY,
+                Reasons.ENTRY_TOO_LARGE));
     }
 
     private static void requireWithinMaximum(int sessionBytes, int entryLimit) {
@@ -220,7 +222,7 @@ final class SessionTable {
             String maximum = grown <= MAX_GROWN_BYTES ? grown + " (" + GROWTH_FACTOR + " times limits.entry_bytes)"
                     : Math.max(entryLimit, MAX_GROWN_BYTES) + " (the larger of 1 MiB and limits.entry_bytes)";
             throw new RejectedException("the session was not saved, because it would take " + sessionBytes + " bytes, over its maximum of "
-                    + maximum + REMEDY);
+                    + maximum + REMEDY, Reasons.ENTRY_TOO_LARGE);
         }
     }
 
@@ -237,7 +239,7 @@ final class SessionTable {
                 return;
             }
         } catch (RejectedException | OutcomeUnknownException e) {
-            if (!Rejections.isCrowded(e)) {
+            if (!Set.of(Reasons.TOO_MANY_SIBLINGS, Reasons.SIBLINGS_TOO_LARGE, Reasons.BLIND_PUT).contains(e.reason())) {
                 throw e;
             }
         }
@@ -350,7 +352,7 @@ final class SessionTable {
             table.remove(read.key()); // A table at its quota accepts no new key, but that must not prevent a logout.
         } catch (RejectedException e) {
             // The session seems to be missing anyway, so a read-only table or a missing permission does not fail the logout.
-            if (Rejections.hasTooManySiblings(e) || e.code() != ErrorCode.INVALID_REQUEST && e.code() != ErrorCode.NOT_AUTHORIZED) {
+            if (e.reason().equals(Reasons.TOO_MANY_SIBLINGS) || e.code() != ErrorCode.INVALID_REQUEST && e.code() != ErrorCode.NOT_AUTHORIZED) {
                 throw e;
             }
         }
