@@ -350,6 +350,13 @@ class FlaskCache(Framework, unittest.TestCase):
         entry = cache._cache.table.get(self.prefix + "new")
         self.assertEqual([cache.dec("new", 3), round((entry.expires - entry.written).total_seconds(), -2)], [5, 300])
 
+    def test_in_a_serial_table_a_permanent_value_that_is_stored_during_an_increment_gets_no_ttl(self):
+        def store_meanwhile(event):
+            if event.call == "increment" and not other.has("raced"):
+                other._cache.table.put(self.prefix + "raced", b"1000", ttl=0)
+        other, cache = self.opened(table="exact"), self.opened(table="exact", on_call=store_meanwhile)
+        self.assertEqual((cache.inc("raced"), other._cache.table.get(self.prefix + "raced").expires), (1001, None))
+
     def test_the_settings_added_in_flask_caching_2_5_are_honoured(self):
         """Flask-Caching 2.5 passes ignore_delete_many_errors to every backend, and sets the backend's serializer from CACHE_SERIALIZER."""
         import ashlar

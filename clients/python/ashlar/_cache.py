@@ -17,7 +17,7 @@ from ._entry import EXPIRES, Entry
 from ._increment import Missing, increment, is_int64
 from ._nodes import log
 from .blocking import Store, Table
-from .errors import INVALID_REQUEST, UNSUPPORTED, AshlarError, NotANumber, OutcomeUnknown, Overflow, Rejected, Unavailable
+from .errors import INVALID_REQUEST, UNSUPPORTED, AshlarError, KeyTaken, NotANumber, OutcomeUnknown, Overflow, Rejected, Unavailable
 
 Life = Optional[float]
 PROTOCOL = 5            # The pickle protocol is fixed, so that programs with different Python versions can share a table.
@@ -208,17 +208,18 @@ class Cache:
         return self.increase_by_update(key, amount)
 
     def increase_atomically(self, key: str, amount: int, new_ttl: Optional[float]) -> int:
-        def send(ttl: Optional[int] = None) -> int:
+        def send() -> int:
             calls = self.table._calls
-            return int(self.table._run(increment(calls, key, amount, None, None, ttl, calls.limits(None, None), only_existing=ttl is None)))
+            return int(self.table._run(increment(calls, key, amount, None, None, None, calls.limits(None, None), only_existing=True)))
         try:
             return send()
         except Missing:
-            # The key is missing, so send the increment again with a TTL, which creates the key. The first attempt omits the TTL, because it
-            # would also be applied to an existing counter that has none.
             if new_ttl is None:
                 raise
-            return send(ttl_of(new_ttl))
+            # An increment with a TTL would also give that TTL to a permanent value that another client has just stored.
+            with contextlib.suppress(KeyTaken):
+                self.table.create(key, b"%d" % amount, ttl=ttl_of(new_ttl))
+                return amount
         except NotANumber:
             if not self.make_counter(key):
                 raise
