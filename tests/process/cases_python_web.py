@@ -1,13 +1,16 @@
 """Python web applications: sessions under different secret keys, mounted applications, routes without a session, and the manual's examples."""
 
 import asyncio
+import contextlib
 import importlib.util
 import json
 import os
 import re
 import sys
+import time
 import types
 import unittest
+from unittest import mock
 
 import manual
 from harness import ROOT, Cli, Workspace, closed_port
@@ -39,6 +42,15 @@ def work_on(session, path):
     if path.endswith("/login"):
         session()["user"] = "ann"
     return "public" if path.startswith("/public") else session().get("user", "nobody")
+
+
+@contextlib.contextmanager
+def shortened(cookie):
+    """Leaves a session ten minutes, and provides a function that says whether it has been extended since."""
+    with ashlar.connect(node.endpoint, timeout=30) as store:
+        table, name = store.table("sessions"), cookie.partition("=")[2]
+        table.save(table.get(name), ttl=600)
+        yield lambda: table.get(name).expires.timestamp() > time.time() + 600
 
 
 class Sessions:
@@ -114,6 +126,12 @@ class Asgi(Sessions, unittest.TestCase):
         self.assertEqual((self.ask(app, "/public/logo.png", cookie), self.events), (("public", "", False), []))
         self.assertEqual(self.ask(app, "/errors/404", cookie), ("ann", "", True))
 
+    def test_a_static_file_extends_a_rolling_session_unless_its_path_is_excluded(self):
+        cookie = self.ask(self.app("shop", rolling=True), "/login")[1]
+        for options, extends in ({"rolling": True}, True), ({"rolling": True, "exclude": "/public"}, False), ({}, False):
+            with shortened(cookie) as is_extended, mock.patch("ashlar.starlette.is_static", lambda app: app is page):
+                self.assertEqual((self.ask(self.app("shop", **options), "/public", cookie)[1], is_extended()), (cookie if extends else "", extends))
+
     def test_each_middleware_saves_its_own_session(self):
         admin = self.app("admin", session_cookie="admin")
 
@@ -188,6 +206,24 @@ class Flask(Sessions, unittest.TestCase):
     def ask(self, app, path, cookie=""):
         answer = app.test_client(use_cookies=False).get(path, headers={"Cookie": cookie})
         return answer.text, answer.headers.get("Set-Cookie", "").split(";")[0], "Cookie" in answer.vary
+
+    def test_a_page_that_does_not_use_the_session_extends_it_unless_refreshing_is_off(self):
+        import flask
+        app = self.app("shop")
+        app.add_url_rule("/remember", "remember", lambda: setattr(flask.session, "permanent", True) or "")
+        for path, refreshes, has_cookie in ("/login", True, False), ("/remember", True, True), ("/remember", False, False):
+            app.config["SESSION_REFRESH_EACH_REQUEST"] = refreshes
+            cookie = self.ask(app, path)[1]
+            with shortened(cookie) as is_extended:
+                self.assertEqual((self.ask(app, "/public", cookie), is_extended()), (("public", cookie if has_cookie else "", has_cookie), refreshes))
+
+    def test_during_an_outage_only_the_first_page_tries_to_extend_its_session(self):
+        cookie = self.ask(self.app("shop"), "/login")[1]
+        self.options = lambda down: {"nodes": "127.0.0.1:%d" % closed_port(), "timeout": 60, "on_call": self.events.append}
+        app = self.app("shop")
+        for is_first in True, False, False:
+            self.events.clear()
+            self.assertEqual((self.ask(app, "/public", cookie), bool(self.events)), (("public", "", False), is_first))
 
     def test_json_dumps_may_be_the_first_use_of_a_session(self):
         import flask

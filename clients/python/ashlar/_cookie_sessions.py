@@ -2,15 +2,18 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from typing import Any, Callable, Dict, NamedTuple, Optional, Sequence, Tuple
 
 from ._rules import Steps
 from ._session_moves import Request, log_out
 from ._sessions import Found, Life, Sessions, Values
-from .errors import AshlarError
+from .errors import AshlarError, OutcomeUnknown, Unavailable
 
 Loaded = Optional[Tuple[str, Found]]  # a session and its ID
 Load = Callable[[], Loaded]
+REFRESH_TIMEOUT = 1.0  # the longest timeout, in seconds, of a call that extends a session which its request has not used
+REFRESH_PAUSE = 10.0   # seconds for which no such session is extended after the cluster was found unavailable
 PLACEHOLDER = "(not loaded yet)"  # A dummy key. Without one, json.dumps() would treat the session as empty and call none of its methods.
 USES = ("__contains__ __delitem__ __eq__ __getitem__ __ior__ __iter__ __len__ __ne__ __or__ __repr__ __reversed__ __ror__ __setitem__ "
         "copy get items keys pop popitem setdefault update values").split()
@@ -96,6 +99,31 @@ def load(sessions: Sessions, names: Sequence[str], life: Life) -> Steps[Loaded]:
         if found:
             return name, found
     return None
+
+
+class Refresher:
+    """Extends the sliding sessions of requests that have not used them. That never fails a request, and during an outage it delays only
+    one request in every REFRESH_PAUSE seconds."""
+
+    paused_until = 0.0  # 0 unless the last attempt has found the cluster unavailable
+
+    def refresh(self, sessions: Sessions, names: Sequence[str], life: Life) -> Steps[Outcome]:
+        outcome = Outcome("", {})
+        if not life.slides or time.monotonic() < self.paused_until:
+            return outcome
+        if self.paused_until:  # Concurrent requests need not wait while this one finds out whether the outage is over.
+            self.paused_until = time.monotonic() + REFRESH_PAUSE
+        try:
+            loaded = yield from load(sessions, names, life)
+            if loaded and (stored := (yield from sessions.lengthen(*loaded, lambda _: life))):
+                outcome = Outcome(loaded[0], stored.values, written=stored is not loaded[1])
+        except (Unavailable, OutcomeUnknown):
+            self.paused_until = time.monotonic() + REFRESH_PAUSE
+            return outcome
+        except Exception:  # The session cannot be read or decoded. A request that uses it will report why.
+            pass
+        self.paused_until = 0.0
+        return outcome
 
 
 def save(sessions: Sessions, session: Tracked, values: Values, life: Life, modified: bool) -> Steps[Outcome]:

@@ -39,12 +39,15 @@ class Sessions(SessionInterface):  # type: ignore
 
     def __init__(self, store: Optional[Store] = None, table: str = "sessions", *, adopt_unbound: bool = False) -> None:
         codec = with_compression((lambda record: serializer.dumps(record).encode(), lambda data: dict(serializer.loads(data.decode()))))
-        opened = (store or connect()).table(table, codec, joined)
+        store = store or connect()
+        opened = store.table(table, codec, joined)
+        self._hurried = store.table(table, codec, joined, timeout=min(opened._calls.core.timeout, _cookie_sessions.REFRESH_TIMEOUT))._calls
+        self._refresher = _cookie_sessions.Refresher()
         self._run, self._calls, self._adopts = opened._run, opened._calls, adopt_unbound
 
-    def _sessions_of(self, app: Any) -> _sessions.Sessions:
+    def _sessions_of(self, app: Any, hurried: bool = False) -> _sessions.Sessions:
         owner = Owner([app.secret_key, *(app.config.get("SECRET_KEY_FALLBACKS") or ())], self._adopts, self.get_cookie_path(app) or "/")
-        return _sessions.Sessions(self._calls, serializer.dumps, owner)
+        return _sessions.Sessions(self._hurried if hurried else self._calls, serializer.dumps, owner)
 
     @staticmethod
     def _life(app: Any) -> _sessions.Life:
@@ -61,18 +64,22 @@ class Sessions(SessionInterface):  # type: ignore
         return Session((lambda: self._run(_cookie_sessions.load(self._sessions_of(app), names, self._life(app)))) if names else None, names)
 
     def save_session(self, app: Any, session: Any, response: Any) -> None:
-        if not (session.accessed or session.modified):
-            return
-        response.vary.add("Cookie")
-        if session.modified:
-            session.fill()
-        if session._load or not (session.before or session or session.cleared):  # The session was never used, could not be loaded, or does not exist.
-            return
         life = self._life(app)
-        outcome = self._run(_cookie_sessions.save(self._sessions_of(app), session, dict(session), life, session.modified))
+        if session.accessed or session.modified:
+            response.vary.add("Cookie")
+            if session.modified:
+                session.fill()
+            if session._load or not (session.before or session or session.cleared):  # The session could not be loaded, or does not exist.
+                return
+            outcome = self._run(_cookie_sessions.save(self._sessions_of(app), session, dict(session), life, session.modified))
+        elif session._load:
+            outcome = self._run(self._refresher.refresh(self._sessions_of(app, hurried=True), session.presented, life))
+        else:
+            return
         stored = SecureCookieSession(outcome.values)  # Another request may have made the session permanent.
-        stored.modified = session.modified or outcome.name != session.before or outcome.written and not life.slides
+        stored.modified = session.modified or session.accessed and outcome.name != session.before or outcome.written and not life.slides
         if outcome.ended:
             response.delete_cookie(self.get_cookie_name(app), **self._cookie(app))
         elif outcome.name and self.should_set_cookie(app, stored):
             response.set_cookie(self.get_cookie_name(app), outcome.name, expires=self.get_expiration_time(app, stored), **self._cookie(app))
+            response.vary.add("Cookie")

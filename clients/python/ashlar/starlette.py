@@ -83,8 +83,11 @@ class SessionMiddleware:
         if not 0 < self._life.seconds < math.inf:
             raise Rejected(f"a session would last {self._life.seconds} s: max_age and ttl must be positive numbers of seconds")
         codec = with_compression((lambda record: json.dumps(record, separators=(",", ":")).encode(), lambda data: dict(json.loads(data))))
-        opened = (store or aio.connect()).table(table, codec, joined)
+        store = store or aio.connect()
+        opened = store.table(table, codec, joined)
         self.app, self._run, self._sessions = app, opened._run, _sessions.Sessions(opened._calls, json.dumps, Owner([secret_key], adopt_unbound, path))
+        hurried = store.table(table, codec, joined, timeout=min(opened._calls.core.timeout, _cookie_sessions.REFRESH_TIMEOUT))
+        self._hurried, self._refresher = _sessions.Sessions(hurried._calls, json.dumps, self._sessions.owner), _cookie_sessions.Refresher()
         self._blocking = Pool(opened._calls.core, opened._streams.tls, 2, is_main=False)
         self._exclude = [exclude] if isinstance(exclude, str) else list(exclude)
         self._has_static: Optional[bool] = None
@@ -104,8 +107,9 @@ class SessionMiddleware:
 
     def _is_excluded(self, scope: Message) -> bool:
         path = scope.get("path", "").removeprefix(scope.get("root_path", "")) + "/"
-        if any(path.startswith(one.rstrip("/") + "/") for one in self._exclude):
-            return True
+        return any(path.startswith(one.rstrip("/") + "/") for one in self._exclude)
+
+    def _is_static(self, scope: Message) -> bool:
         app = self.app if hasattr(self.app, "routes") or is_static(self.app) else scope.get("app")
         if self._has_static is None:
             self._has_static = has_static(app)
@@ -117,7 +121,7 @@ class SessionMiddleware:
         names = self._names_in(scope)
         if not names:
             return Session()
-        if self._is_excluded(scope):  # Load the session lazily, because an error page for an excluded path may still use it.
+        if self._is_excluded(scope) or self._is_static(scope):  # Load the session lazily, because an error page may still use it.
             return Session(lambda: self._blocking.run(_cookie_sessions.load(self._sessions, names, self._life)), names)
         try:
             loaded = await self._run(_cookie_sessions.load(self._sessions, names, self._life))
@@ -129,18 +133,21 @@ class SessionMiddleware:
         session.fill()
         return session
 
-    async def _save(self, session: Session, current: object) -> str:
+    async def _save(self, session: Session, current: object, is_excluded: bool) -> str:
         """Returns the Set-Cookie header that the response needs, if any. `current` is what the scope now holds as the session."""
         # The application may have replaced the session with a plain dictionary. Any other object was put there by a mounted application's
         # middleware.
         if isinstance(current, dict) and not hasattr(current, "mark_accessed"):
             session.clear()
             session.update(current)
-        if session._load or not (session.found or dict.__len__(session) or session.cleared):
+        if not (session.found or dict.__len__(session) or session.cleared):
             return ""
         steps = _cookie_sessions.save(self._sessions, session, dict(dict.items(session)), self._life, session.modified)
         outcome = _cookie_sessions.Outcome("", {})
-        if session.accessed:
+        if session._load:
+            if session.presented and not (session.accessed or is_excluded):  # The request was for a static file.
+                outcome = await self._run(self._refresher.refresh(self._hurried, session.presented, self._life))
+        elif session.accessed:
             outcome = await self._run(steps)
         elif self._life.slides:
             with contextlib.suppress(AshlarError):  # The request did not use the session, so a failure to extend it is ignored.
@@ -155,10 +162,11 @@ class SessionMiddleware:
         if "session" in scope:  # This application is mounted in another. Copy the scope, so that the outer middleware keeps its own session.
             scope = dict(scope)
         session = scope["session"] = await self._open(scope)
+        is_excluded = self._is_excluded(scope)  # Routing changes the paths in the scope.
 
         async def send_with_cookie(message: Message) -> None:
             if message["type"] == "http.response.start":
-                cookie = await self._save(session, scope.get("session"))
+                cookie = await self._save(session, scope.get("session"), is_excluded)
                 added = [(b"vary", b"Cookie")] if session.accessed or cookie else []
                 added += [(b"set-cookie", cookie.encode("latin-1"))] if cookie else []
                 message = {**message, "headers": [*message.get("headers", ()), *added]}
