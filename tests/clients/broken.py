@@ -205,7 +205,7 @@ FAULTS: dict[str, list[Patch]] = {
     "increment-that-is-refused": [("_increment.py", "        error.value = value\n", "")],
     "increment-with-wrong-arguments": [("_increment.py", " and low > high:", " and False:")],
     "increment-needs-a-serial-table": [("_increment.py", '    yield from calls.only_serial("increment", raw, limits)\n', "")],
-    "increment-whose-answer-is-lost": [("_increment.py", "WRITE, new_id())", "0, new_id())")],
+    "increment-whose-answer-is-lost": [("_increment.py", "WRITE, new_id(),", "0, new_id(),")],
     "increments-of-a-serial-table-count-once": [("_rules.py", "if request.settle and not request.landed:", "if request.settle:")],
     "increment-is-settled-with-its-result": [("_calls.py", "        if error:\n", "        if False:\n")],
     "increment-at-an-older-node": [("_increment.py", "if unknown.code != UNSUPPORTED:", "if True:")],
