@@ -30,7 +30,7 @@ type NewTable struct {
 	Resolver string // the conflict resolver, such as "crdt" or "serial"; defaults to the nodes' setting
 	GroupBy  string // with "/", the part of a key before the first "/" is its partition key
 	Replicas int
-	TTL      TTL    // the default TTL of the table's values, in whole seconds; 0 means no expiry
+	TTL      TTL    // the default TTL of the table's values, rounded up to whole seconds; 0 means no expiry
 	Admin    string // the nodes' admin addresses, "n1:7312,n2:7312"; defaults to ASHLAR_ADMIN, or else port 7312 on the nodes
 }
 
@@ -52,9 +52,6 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 		return false, l.cancelled()
 	case how.TTL < 0:
 		return false, rejected("the TTL of a table must be a positive duration, or 0 for no expiry, not %v", time.Duration(how.TTL))
-	case time.Duration(how.TTL)%time.Second != 0:
-		return false, rejected("the TTL of a table must be a whole number of seconds, not %v: round it up to %ds",
-			time.Duration(how.TTL), time.Duration(how.TTL)/time.Second+1)
 	case how.TTL > 0 && releasedWithoutExpiry[how.Resolver]:
 		if may, err := s.mayCreateWithTTL(l, name); !may {
 			return false, err

@@ -50,10 +50,12 @@ type span struct {
 // lastSecond is the TTL for a value whose expiry time passed before it was written. It is the shortest TTL that all nodes accept.
 var lastSecond = span{seconds: 1}
 
-// spanOf rounds a TTL up to a millisecond. It refuses a shorter one, which is nearly always a number of seconds without its unit.
+// spanOf rounds a TTL up to a millisecond. A shorter one, which is nearly always a number without its unit, lasts a second.
 func spanOf(name string, ttl time.Duration) (span, error) {
-	if ttl < time.Millisecond {
-		return span{}, rejected("%s must be at least a millisecond, not %v: write 60*time.Second for 60 seconds", name, ttl)
+	if ttl <= 0 {
+		return span{}, rejected("%s must be positive, not %v", name, ttl)
+	} else if ttl < time.Millisecond {
+		return lastSecond, nil
 	}
 	ms := int64((ttl-1)/time.Millisecond) + 1
 	if ms%1000 == 0 {

@@ -2,7 +2,6 @@ package ashlar
 
 import (
 	"context"
-	"errors"
 	"math"
 	"testing"
 	"time"
@@ -10,7 +9,8 @@ import (
 
 // A TTL must never be rounded down to 0 seconds, or the value might not expire.
 func TestATTLIsRoundedUpToWholeSecondsForOlderNodes(t *testing.T) {
-	for ttl, seconds := range map[TTL]int64{TTL(time.Millisecond): 1, TTL(time.Second): 1, TTL(1500 * time.Millisecond): 2, TTL(time.Hour): 3600, math.MaxInt64: 9223372037} {
+	for ttl, seconds := range map[TTL]int64{60: 1, TTL(time.Millisecond): 1, TTL(time.Second): 1, TTL(1500 * time.Millisecond): 2,
+		TTL(time.Hour): 3600, math.MaxInt64: 9223372037} {
 		before := time.Now()
 		expiry, err := spanOfWrite(never, []TTL{ttl})
 		if err != nil || expiry.seconds != seconds || !expiry.until().time().After(before) {
@@ -19,8 +19,8 @@ func TestATTLIsRoundedUpToWholeSecondsForOlderNodes(t *testing.T) {
 	}
 }
 
-func TestAFractionalTTLIsAcceptedForAWriteButNotAsATableDefault(t *testing.T) {
-	ctx, store := context.Background(), storeOfTest(t, "memory://refused", Options{})
+func TestAFractionalTTLIsAcceptedEverywhere(t *testing.T) {
+	ctx, store := context.Background(), storeOfTest(t, "memory://fractions", Options{})
 	_, err := store.CreateTable(ctx, "jobs", NewTable{Resolver: serial})
 	succeeds(t, err)
 	jobs := store.Table("jobs")
@@ -28,13 +28,9 @@ func TestAFractionalTTLIsAcceptedForAWriteButNotAsATableDefault(t *testing.T) {
 		_, ofCounter := jobs.Increment(ctx, "a", 1, TTL(ttl))
 		_, ofLock := jobs.Lock(ctx, ttl.String(), ttl, 0)
 		_, ofTouch := store.Table("default").Touch(ctx, "a", ttl)
-		if _, err := store.CreateTable(ctx, "new", NewTable{TTL: TTL(ttl)}); !errors.Is(err, ErrRejected) {
-			t.Error(ttl, err)
-		}
-		for _, err := range []error{ofCounter, ofLock, ofTouch, jobs.Put(ctx, "b", nil, TTL(ttl))} {
-			if errors.Is(err, ErrRejected) != (ttl < time.Millisecond) {
-				t.Error(ttl, err)
-			}
+		_, ofTable := store.CreateTable(ctx, "new", NewTable{TTL: TTL(ttl)})
+		for _, err := range []error{ofCounter, ofLock, ofTouch, ofTable, jobs.Put(ctx, "b", nil, TTL(ttl))} {
+			succeeds(t, err)
 		}
 	}
 }

@@ -51,6 +51,8 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 	lease, err := spanOf("the TTL of a lock", ttl)
 	if err != nil {
 		return nil, err
+	} else if lease == lastSecond {
+		ttl = time.Second
 	}
 	var name [8]byte
 	if _, err := rand.Read(name[:]); err != nil {

@@ -377,7 +377,7 @@ export interface NewTableOptions {
   /** With `'/'`, the part of a key before the first `/` is its partition key. */
   groupBy?: string | undefined
   replicas?: number | undefined
-  /** The default TTL of the table's values in milliseconds, which must be a whole number of seconds. */
+  /** The default TTL of the table's values in milliseconds, which is rounded up to whole seconds. */
   ttlMs?: number | undefined
   /** The TTL in seconds, as an alternative to `ttlMs`. */
   ttl?: number | undefined

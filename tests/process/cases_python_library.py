@@ -3,14 +3,19 @@
 import asyncio
 import base64
 import concurrent.futures
+import copy
+import importlib.util
 import itertools
+import json
 import os
+import pickle
 import socket
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
+import xmlrpc.client
 from unittest import mock
 
 from certificates import SLOW_HANDSHAKES, openssl, read
@@ -62,7 +67,36 @@ class Expiry(unittest.TestCase):
                 self.assertTrue(before - 0.1 < table.get(key).expires.timestamp() - 3600.25 < time.time() + 0.1, key)
             table.put("short", b"1", ttl=0.00001)
             wait_until("the expiry", lambda: "short" not in table)
-            self.assertRaisesRegex(ashlar.Rejected, "whole number", store.create_table, "new", ttl=1.5, admin=self.node.admin_endpoint)
+
+    def test_the_default_ttl_of_a_table_is_rounded_up_to_a_second(self):
+        for store in self.stores:
+            for name, ttl, seconds in ("inexact", 3600 * 1.1, 3960), ("fraction", 3600.2, 3601):
+                store.create_table(name, ttl=ttl, admin=self.node.admin_endpoint, timeout=60)
+                store.table(name).put("cup", b"tea")
+                entry = store.table(name).get("cup")
+                self.assertEqual(round((entry.expires - entry.written).total_seconds()), seconds)
+
+    def test_the_result_of_an_increment_is_serialized_like_an_int(self):
+        count = self.stores[1].table("limits").increment("serialized", 7, ttl=3600)
+        self.assertEqual((json.dumps(count), xmlrpc.client.loads(xmlrpc.client.dumps((count,)))[0]), ("7", (7,)))
+        for one in copy.copy(count), copy.deepcopy(count), pickle.loads(pickle.dumps(count)):
+            self.assertEqual((one, one.expires_in), (7, count.expires_in))
+        self.assertEqual((isinstance(count, ashlar.Count), isinstance(7, ashlar.Count)), (True, False))
+        if importlib.util.find_spec("yaml"):
+            self.assertEqual(importlib.import_module("yaml").safe_dump({"hits": count}), "hits: 7\n")
+
+    def test_nodes_and_the_in_memory_store_give_the_same_reasons(self):
+        for store in self.stores:
+            plain, serial = store.table("default"), store.table("limits")
+            calls = {"entry_too_large": lambda: plain.put("cup", bytes(20_000)), "not_serial_table": lambda: plain.increment("cup"),
+                     "quorum_required": lambda: serial.get("cup", consistency="one"), "not_found": lambda: store.table("missing").get("cup")}
+            for reason, call in calls.items():
+                with self.assertRaises(ashlar.Rejected) as refused:
+                    call()
+                self.assertEqual(pickle.loads(pickle.dumps(refused.exception)).reason, reason)
+            with self.assertRaises(ashlar.Rejected) as refused:
+                plain.put_many({"small": b"", "large": bytes(20_000)})
+            self.assertEqual({key: one.reason for key, one in refused.exception.failed.items()}, {"large": "entry_too_large"})
 
     def test_a_touch_extends_the_ttl_with_millisecond_precision(self):
         """A touch extends the TTL by a quarter more than was requested."""

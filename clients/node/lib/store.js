@@ -69,9 +69,6 @@ class Store {
   async createTable(name, options) {
     check(options, 'createTable')
     const facts = inSeconds(options) ?? {}
-    if (facts.ttlMs) {
-      throw new Rejected(`the TTL of a table must be a whole number of seconds, not ${facts.ttlMs} ms: round it up to ${1000 * Number(facts.ttl)} ms`)
-    }
     if (facts.ttl && RELEASED_WITHOUT_EXPIRY.has(facts.resolver ?? '') && !await this.#mayCreateWithTtl(name, facts)) return false
     return this.#caller instanceof MemoryCaller ? this.#caller.createTable(name, facts) : createTable(this.#caller, name, facts)
   }

@@ -59,9 +59,11 @@ withMockedTimers('increments, locks and reads with touchMs apply their TTL to th
   assert.deepEqual([await table.count(), await plain.count()], [0, 0])
 })
 
-test('a negative TTL is refused, and so is a default table TTL with a fraction of a second', async () => {
+test('a negative TTL is refused, and the default TTL of a table is rounded up to a second', async () => {
   const { store, table } = await open('serial')
-  for (const ttlMs of [200, 1500]) await assert.rejects(store.createTable('new', { ttlMs }), /a table must be a whole number of seconds/)
+  await store.createTable('new', { resolver: 'serial', ttlMs: 3_600_001 })
+  const { expiresInMs } = await store.table('new').incrementWithExpiry('a')
+  assert.ok(expiresInMs > 3_600_001 && expiresInMs <= 3_601_000, String(expiresInMs))
   await assert.rejects(table.put('a', 1, { ttlMs: -200 }), Rejected)
   assert.equal(await table.count(), 0)
 })

@@ -13,7 +13,18 @@ from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED, NotANumbe
 INT64 = range(-2**63, 2**63)
 
 
-class Count(int):
+class EqualToInt(type):
+    """Makes a class compare equal to `int`. Serializers such as yaml.safe_dump and xmlrpc look up a value's exact type in a dictionary,
+    and would otherwise reject a subclass."""
+
+    def __eq__(cls, other: object) -> bool:
+        return other is cls or other is int
+
+    def __hash__(cls) -> int:
+        return hash(int)
+
+
+class Count(int, metaclass=EqualToInt):
     """The result of an increment. `expires_in` is the key's remaining TTL in seconds, or None if it has no expiry time or its leader runs a
     release before 0.13.0."""
 

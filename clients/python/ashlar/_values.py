@@ -62,10 +62,7 @@ def ttl_fields(ttl: Optional[Ttl], seconds_field: int, ms_field: int) -> bytes:
 
 
 def table_ttl(ttl: Ttl) -> int:
-    seconds = ttl_seconds(ttl)
-    if seconds % 1:
-        raise Rejected(f"the TTL of a table must be a whole number of seconds, not {seconds:g}: round it up to {math.ceil(seconds)}")
-    return int(seconds)
+    return math.ceil(in_milliseconds(ttl_seconds(ttl)))
 
 
 def duration(name: str, given: Ttl) -> float:
