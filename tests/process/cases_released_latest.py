@@ -1,16 +1,23 @@
-"""The data of 0.8.0 and 0.11.0 keeps its serial tables, key groups, table settings and permissions (see cases_released.py)."""
+"""The data of 0.8.0, 0.11.0 and 0.15.0 keeps its serial tables, key groups, table settings, permissions and tokens (see
+cases_released.py)."""
 
 import json
+import os
+import pathlib
 import time
 
 import cases_released
 from cases_feed import caught_up
 from cases_groups import listed
 from cases_rocksdb import MODULE as ROCKSDB
+from cases_tokens import id_of, made_up, status_with
 from client import *  # noqa: F403
 from conversion import plugins_with
 from harness import Cli
 from seats import Seats
+
+TOKEN_IDS = {"clean": "36c16410985443dc", "killed": "2f87a0648f6de16a", "rocksdb": "254e84bd016e6600"}  # For each directory in one-node.tar.xz of 0.15.0.
+PLAYGROUND_TOKEN_EXPIRES_S = 1830146577  # The token in three-nodes.tar.xz of 0.15.0 is valid until the end of 2027.
 
 
 class DataOf08(cases_released.SecondReleasedData):
@@ -94,6 +101,42 @@ class DataOf011(DataOf08):
         self.one_node("rocksdb", storage_engine__use="rocksdb", plugins__directory=plugins_with(self.workspace, ROCKSDB))
 
 
+class DataOf015(DataOf011):
+    """Tests the data that release 0.15.0 wrote."""
+
+    commit = "0906df07"
+    node_tables = 14
+
+    def check_node(self, daemon, prefix, tables):
+        super().check_node(daemon, prefix, tables)
+        cli = Cli(daemon)
+        # The archive has only the hash of this token, so the test cannot present it.
+        token, = cli.json("token", "list")[1]["tokens"]
+        self.assertEqual((token["id"], token["user"]), (TOKEN_IDS[os.path.basename(prefix)], "shop"))
+
+        tiny = ["t_tiny%d" % number for number in range(1, 6)]
+        self.assertEqual([len(tables[name]) for name in tiny], [1] * 5)
+        self.assertEqual({table["name"] for table in cli.json("table", "list")[1]["tables"]}, set(tables))
+        self.assertNotEqual(cli("get", "-t", "t_tiny6", "one").returncode, 0)
+        # A new table with the name of the dropped one must not inherit its key, nor disturb the tables beside it.
+        self.assertEqual(cli("table", "create", "t_tiny6").returncode, 0)
+        self.assertEqual(daemon.terminate(), 0)
+        daemon.start()
+        self.whole(daemon, {"t_tiny6": {}, **{name: tables[name] for name in tiny}})
+
+    def check_playground(self, cluster, tables):
+        secret = pathlib.Path(self.workspace.file("playground/token")).read_text(encoding="ascii").strip()
+        for daemon in cluster.daemons:
+            token, = Cli(daemon).json("token", "list")[1]["tokens"]
+            self.assertEqual((token["id"], token["user"]), (id_of(secret), "playground"))
+        self.assertEqual(cluster.terminate(2), 0)
+        third = cluster.daemons[2].start(ASHLAR_LISTEN_API="127.0.0.1:0")
+        cluster.wait_settled()
+        self.assertEqual(status_with(secret, third), 200 if time.time() < PLAYGROUND_TOKEN_EXPIRES_S else 401)
+        self.assertEqual(status_with(made_up(1), third), 401)
+        super().check_playground(cluster, tables)
+
+
 class BackupOf08(cases_released.Released):
     commit = "bcba4cb4"
 
@@ -107,6 +150,10 @@ class BackupOf08(cases_released.Released):
 
 class BackupOf011(BackupOf08):
     commit = "eb5c532a"
+
+
+class BackupOf015(BackupOf08):
+    commit = "0906df07"
 
 
 class Alone:
