@@ -8,20 +8,30 @@ import contextlib
 import json
 import os
 import shutil
+import sys
+import threading
 import unittest
+import uuid
 
 from cases_crdt import increment
 from cases_feed import caught_up, fill
+from cases_mirror import into
 from cases_tls_nodes import keys
-from cases_tokens import id_of, status_with
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
+from followers import exported, ok
 from harness import BUILD, PATIENCE_S, READY, ROOT, Cli, Workspace, command_of, daemon_of, plugin_directory, wait_until
+from http_api import Api, new_request_id, succeed
 from patient_client import Client
 from traffic import ALL, TWO, Traffic, lost, missing, value_of
 
+sys.path.append(os.path.join(ROOT, "clients", "python"))
+import ashlar  # noqa: E402
+
+SOURCES = ("tools/released",)  # Listed so that tests/passed.py runs these cases again when another release becomes the latest.
 LATEST = os.path.join(ROOT, "build-released-latest")
 OLD = os.path.abspath(os.environ.get("ASHLAR_RELEASED", LATEST))
+V0_11 = os.path.join(ROOT, "build-released-0.11.0")
 V0_8 = os.path.join(ROOT, "build-released-0.8.0")
 V0_6 = os.path.join(ROOT, "build-released-0.6.0")
 NEW = BUILD
@@ -30,6 +40,7 @@ QUORUM = RequestOptions(consistency=Consistency(level=constants.LEVEL_QUORUM))
 # An unoptimised build takes too long to rebalance 1,024 partitions.
 SMALL = {"partitioner__equal_partitions__partitions": "256", **QUICK}
 
+RESOLVERS = ("dotted_version_vector", "vector_clock", "last_write_wins", "crdt", "serial")
 NOT_UNDERSTOOD = ("refused_malformed", "refused_protocol", "refused_parts", "accord_broken_truths")
 
 
@@ -67,6 +78,10 @@ class Mixed(unittest.TestCase):
         with cluster.store(0) as store:
             wait_until("all writes", lambda: not any(
                 item.error_code for item in store.multi_put(MultiPutRequest(table="default", items=items, options=ALL)).items))
+
+    def create(self, cluster, name, *options):
+        ok(Cli(cluster.daemons[0]), "table", "create", name, *options)
+        cluster.wait_table(name)
 
     def equal(self, cluster):
         """Waits until `verify` finds the replicas equal on every node, asking with both the current and the released CLI."""
@@ -119,46 +134,6 @@ class Serving(Mixed):
     def test_two_data_centres_with_an_old_and_a_new_node_each_serve_requests(self):
         self.serves(self.cluster(OLD, NEW, NEW, OLD, dcs=2, replicator__use="datacentre_aware"),
                     RequestOptions(consistency=Consistency(level=constants.LEVEL_EACH_QUORUM)))
-
-
-class BearerTokens(Mixed):
-    """The old release must be one before 0.15.0, which does not know bearer tokens."""
-
-    def switch(self, cluster, build):
-        """Starts the stopped third node with this build, and with the HTTP API if the build has one."""
-        daemon = cluster.daemons[2]
-        daemon.run_by(build)
-        daemon.start(**({"ASHLAR_LISTEN_API": "127.0.0.1:0"} if build == NEW else {}))
-        cluster.wait_settled()
-
-    def ok(self, cli, *words):
-        done = cli(*words)
-        self.assertEqual(done.returncode, 0, (words, done.stderr))
-        return done.stdout.decode()
-
-    def test_the_first_token_waits_for_all_nodes_and_revoking_the_last_one_allows_a_downgrade(self):
-        cluster = self.cluster(NEW, NEW, OLD)
-        cli, third = Cli(cluster.daemons[0]), cluster.daemons[2]
-        for daemon, reason in (cluster.daemons[0], "requires version 0.15.0 or later.*n3"), (third, "tokens require version 0.15.0 or later"):
-            refused = Cli(daemon)("token", "create", "shop")
-            self.assertEqual((refused.returncode, refused.stdout), (1, b""))
-            self.assertRegex(refused.stderr.decode(), reason)
-
-        self.assertEqual(cluster.terminate(2), 0)
-        self.switch(cluster, NEW)
-        token = self.ok(cli, "token", "create", "shop").strip()
-        self.ok(Cli(third, build=OLD), "rights", "--apply", cluster.workspace.file("acl.json", self.ok(cli, "acl", "--json")))
-        self.assertEqual(status_with(token, third), 200)
-
-        self.assertEqual(cluster.terminate(2), 0)
-        third.run_by(OLD)
-        self.assertIn("0.15.0", third.refuses()[1])
-        self.switch(cluster, NEW)
-        self.ok(Cli(third), "token", "revoke", id_of(token))
-        self.assertEqual(cluster.terminate(2), 0)
-        self.switch(cluster, OLD)
-        self.ok(Cli(third, build=OLD), "put", "key", "value", "--level", "all")
-        self.assertEqual(self.ok(cli, "get", "key", "--level", "all"), "value")
 
 
 class ClientTokens(Mixed):
@@ -281,13 +256,13 @@ class Rebalancing(Mixed):
         self.fill(cluster, keys)
         self.upgrade(cluster, 0)
         newcomer = cluster.newcomer("n4", cluster__join="manual", **SMALL).start()
-        ashlar = Cli(cluster.daemons[0])
-        wait_until("n4 to wait", lambda: b"n4 is waiting to join" in ashlar("cluster", "status").stdout)
-        planned = ashlar("--json", "cluster", "plan", "--join", "n4", "--leave", "n3")
+        cli = Cli(cluster.daemons[0])
+        wait_until("n4 to wait", lambda: b"n4 is waiting to join" in cli("cluster", "status").stdout)
+        planned = cli("--json", "cluster", "plan", "--join", "n4", "--leave", "n3")
         self.assertEqual(planned.returncode, 0, planned.stderr)
-        begun = ashlar("cluster", "commit", json.loads(planned.stdout)["plan"])
+        begun = cli("cluster", "commit", json.loads(planned.stdout)["plan"])
         self.assertEqual(begun.returncode, 0, begun.stderr)
-        wait_until("the end of rebalancing", lambda: b"no rebalancing in progress" in ashlar("cluster", "status").stdout, 4 * PATIENCE_S)
+        wait_until("the end of rebalancing", lambda: b"no rebalancing in progress" in cli("cluster", "status").stdout, 4 * PATIENCE_S)
         self.assertEqual(cluster.terminate(2), 0)
         cluster.daemons[2] = newcomer
         cluster.wait_settled()
@@ -371,8 +346,8 @@ class Upgrade(Mixed):
         cluster.wait_settled()
 
 
-class LatestRelease(Mixed):
-    old = LATEST
+class TlsAndFeeds(Mixed):
+    """The old release must be 0.11.0 or later."""
 
     def test_tls_is_enabled_on_new_nodes_while_an_old_node_stays_plaintext(self):
         cluster = self.cluster(OLD, NEW, NEW)
@@ -397,11 +372,191 @@ class LatestRelease(Mixed):
         made = Cli(cluster.daemons[1])("table", "create", "events", "--changes", "1h")
         self.assertEqual(made.returncode, 0, made.stderr)
         cluster.wait_table("events")
-        caught_up(Cli(cluster.daemons[0], build=LATEST), "events", "--position", position)
-        for node, build in (1, NEW), (0, NEW), (1, LATEST), (2, LATEST):
+        caught_up(Cli(cluster.daemons[0], build=self.old), "events", "--position", position)
+        for node, build in (1, NEW), (0, NEW), (1, self.old), (2, self.old):
             cli = Cli(cluster.daemons[node], build=build)
             written = {"%d-%d-%d" % (node, build == NEW, number) for number in range(20)}
             fill(cli, "events", written)
             lines = caught_up(cli, "events", "--position", position)
             self.assertEqual([line for line in lines if "snapshot" in line], [])
             self.assertLessEqual(written, {line["key"] for line in lines})
+
+
+class Forwarding(Mixed):
+    """The tables have one replica, so each of the two nodes forwards about half of the keys to the other. The old release must be 0.15.0
+    or later."""
+
+    keys = [b"key-%d" % number for number in range(24)]
+
+    def setUp(self):
+        super().setUp()
+        self.nodes = self.cluster(OLD, NEW, limits__siblings_warn=2, limits__siblings_refuse=2)
+        self.old_store, self.new_store = (self.enterContext(self.nodes.store(number)) for number in range(2))
+
+    def refusal(self, call, request):
+        with self.assertRaises(StoreError) as raised:
+            call(request)
+        return raised.exception
+
+    def test_a_retry_at_the_other_node_is_applied_once_in_every_kind_of_table(self):
+        for table in RESOLVERS:
+            self.create(self.nodes, table, "--resolver", table, "--replicas", "1")
+            for first, second in (self.old_store, self.new_store), (self.new_store, self.old_store):
+                for key in self.keys:
+                    key += b"-%d" % (first is self.old_store)
+                    request_id = uuid.UUID(new_request_id()).bytes
+                    for store in first, second:
+                        options = RequestOptions(request_id=request_id, repeated=store is second)
+                        if table == "serial":
+                            self.assertEqual(store.increment(IncrementRequest(table=table, key=key, amount=7, options=options)).value, 7)
+                        else:
+                            store.put(PutRequest(table=table, key=key, value=increment(7) if table == "crdt" else b"7", options=options))
+                    for store in first, second:
+                        self.assertEqual([version.value for version in store.get(GetRequest(table=table, key=key)).values], [b"7"], (table, key))
+
+    def test_an_error_keeps_its_code_and_message_and_never_gets_a_wrong_reason(self):
+        self.create(self.nodes, "single", "--replicas", "1")
+        reasons = set()
+        for key in self.keys:
+            request = PutRequest(table="single", key=key, value=b"sibling")
+            self.old_store.put(request)
+            self.new_store.put(request)
+            at_old, at_new = (self.refusal(store.put, request) for store in (self.old_store, self.new_store))
+            item, = self.new_store.multi_put(MultiPutRequest(table="single", items=[PutItem(key=key, value=b"sibling")])).items
+            for error in at_old, at_new, item:
+                self.assertEqual((error.error_code, error.detail, bool(error.may_have_landed)), (constants.ERROR_INVALID_REQUEST, at_old.detail, False))
+            self.assertEqual(item.reason, at_new.reason)
+            reasons.add(at_new.reason)
+        # A client falls back on the message only if the reason is absent, so the name of the code must not stand in for an old node's reason.
+        self.assertEqual(reasons - {None}, {constants.REASON_TOO_MANY_SIBLINGS})
+
+    def test_a_serial_table_reports_failed_conditions_and_reused_request_ids_at_both_nodes(self):
+        self.create(self.nodes, "seats", "--resolver", "serial", "--replicas", "1")
+        reasons = set()
+        for key in self.keys:
+            options = RequestOptions(request_id=uuid.UUID(new_request_id()).bytes)
+            self.old_store.put(PutRequest(table="seats", key=key, value=b"ann", overwrite=True, options=options))
+            for store in self.old_store, self.new_store:
+                self.assertEqual(store.increment(IncrementRequest(table="seats", key=key, amount=1)).outcome, constants.INCREMENT_NOT_A_NUMBER)
+                error = self.refusal(store.put, PutRequest(table="seats", key=key, value=b"bob", overwrite=True, options=options))
+                self.assertEqual(error.error_code, constants.ERROR_INVALID_REQUEST, error.detail)
+                reasons.add(error.reason)
+        self.assertEqual(reasons - {None}, {constants.REASON_REQUEST_ID_REUSED})
+
+
+class HttpApi(Mixed):
+    """The old release must be 0.15.0 or later."""
+
+    def test_tokens_contexts_request_ids_and_errors_pass_between_old_and_new_nodes(self):
+        cluster = self.cluster(OLD, NEW, listen__api="127.0.0.1:0", limits__siblings_warn=2, limits__siblings_refuse=2)
+        self.create(cluster, "single", "--replicas", "1")
+        self.create(cluster, "counters", "--resolver", "serial")
+        for giver, taker in cluster.daemons, cluster.daemons[::-1]:
+            token = succeed(Cli(giver), "token", "create", "by-" + giver.name)
+            given, taken = (self.enterContext(contextlib.closing(Api(daemon.api_port, token))) for daemon in (giver, taker))
+            wait_until("the other node to know the token", lambda: taken.call("single", "get", {"key": "-"}).status == 200)
+            for key in ("%s-%d" % (giver.name, number) for number in range(12)):
+                context = given.ok("single", "get", key=key)["context"]
+                for api in given, taken:
+                    api.ok("single", "put", key=key, value="sibling", context=context)
+                for api in given, taken:
+                    refused = api.call("single", "put", {"key": key, "value": "too many", "context": context})
+                    self.assertEqual((refused.status, refused.body["code"], refused.body["may_have_been_applied"]), (400, "invalid_request", False))
+                taken.ok("single", "put", key=key, value="merged", context=given.ok("single", "get", key=key)["context"])
+                entry = given.ok("single", "get", key=key)
+                self.assertEqual((entry["value"], entry.get("siblings")), ("merged", None))
+
+                request_id = new_request_id()
+                self.assertEqual([api.ok("counters", "increment", key=key, request_id=request_id)["value"] for api in (given, taken)], [1, 1])
+                self.assertEqual(taken.call("counters", "put", {"key": key, "value": "5", "if_absent": True}).status, 409)
+
+
+class Mirrors(Mixed):
+    """The old release must be 0.15.0 or later. cases_mixed_feed.py has the mirrors of 0.11.0."""
+
+    def test_the_released_and_the_current_cli_take_turns_at_mirroring_between_releases(self):
+        for builds in (self.old, NEW), (NEW, self.old):
+            workspace = self.enterContext(Workspace())
+            east, west = (workspace.daemon(name, cluster__name=name) for name in ("east", "west"))
+            for daemon, build in zip((east, west), builds):
+                daemon.run_by(build)
+                daemon.start()
+            for table, lines in {"crdt": ["update s --add a", "update s --add b"], "serial": ["put a 1", "remove a", "put a 2"],
+                                 "dotted_version_vector": ["put a 1", "put a 2 --blind", "remove a"]}.items():
+                ok(Cli(east), "table", "create", table, "--changes", "1h", "--resolver", table)
+                for line, build in zip(lines, builds * 2):
+                    ok(Cli(east), *line.split(), "-t", table)
+                    ok(Cli(east, build=build), "follow", table, *into(west), "--until-caught-up")
+                    self.assertEqual(exported(Cli(west), table), exported(Cli(east), table))
+
+
+class Writer(threading.Thread):
+    """Writes new keys to a table of each resolver and increments two counters, through the Python library, until it is stopped."""
+
+    def __init__(self, cluster):
+        super().__init__()
+        self.store = ashlar.connect([daemon.endpoint for daemon in cluster.daemons], timeout=30)
+        self.stopped = threading.Event()
+        self.rounds, self.errors = 0, []
+        self.written = {table: [] for table in RESOLVERS if table != "crdt"}
+        self.counters = {"serial": lambda: self.store.table("serial").increment("hits"), "crdt": lambda: self.store.table("crdt").counter("hits").add(1)}
+        self.counted, self.unknown = dict.fromkeys(self.counters, 0), dict.fromkeys(self.counters, 0)
+
+    def run(self):
+        try:
+            while not self.stopped.wait(0.02):
+                self.write_round(b"round-%d" % self.rounds)
+                self.rounds += 1
+        except Exception as error:
+            self.errors.append(repr(error))
+        finally:
+            self.store.close()
+
+    def write_round(self, key):
+        for table, written in self.written.items():
+            with contextlib.suppress(ashlar.OutcomeUnknown):
+                self.store.table(table).put(key, value_of(key))
+                written.append(key)
+        for name, counter in self.counters.items():
+            try:
+                counter()
+                self.counted[name] += 1
+            except ashlar.OutcomeUnknown:
+                self.unknown[name] += 1
+
+
+class UpgradeOfAllTables(Mixed):
+    """The old release must have serial tables, and must be able to read what current nodes store."""
+
+    long = True
+
+    def test_a_rolling_upgrade_and_downgrade_under_load_loses_no_write_and_counts_none_twice(self):
+        cluster = self.cluster(OLD, OLD, OLD)
+        for table in RESOLVERS:
+            self.create(cluster, table, "--resolver", table, "--changes", "1h")
+        writer = Writer(cluster)
+        writer.start()
+        try:
+            for build in NEW, self.old:
+                for number, daemon in enumerate(cluster.daemons):
+                    self.assertEqual(daemon.terminate(), 0)
+                    daemon.run_by(build)
+                    cluster.restart(number)
+                    cluster.wait_settled()
+                    enough = writer.rounds + 10
+                    wait_until("more writes", lambda: writer.rounds >= enough or writer.errors)
+        finally:
+            writer.stopped.set()
+            writer.join()
+        self.assertEqual(writer.errors, [])
+        with cluster.store(0) as store:
+            def values(table, key):
+                return {version.value for version in store.get(GetRequest(table=table, key=key, options=QUORUM)).values}
+
+            for table, written in writer.written.items():
+                self.assertGreater(len(written), 0, table)
+                self.assertEqual([key for key in written if values(table, key) != {value_of(key)}], [], table)
+            for table, counted in writer.counted.items():
+                total, = map(int, values(table, b"hits"))
+                self.assertIn(total, range(max(counted, 1), counted + writer.unknown[table] + 1), table)
+        self.equal(cluster)

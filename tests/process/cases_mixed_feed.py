@@ -1,9 +1,9 @@
-"""Watches and change feeds in a cluster with a node of 0.8.0, which supports neither, and mirrors with the last release (see
+"""Watches and change feeds in a cluster with a node of 0.8.0, which supports neither, and mirrors with 0.11.0 (see
 cases_mixed.py)."""
 
 from cases_feed import caught_up
 from cases_mirror import QUICKLY, into, is_current
-from cases_mixed import NEW, OLD, V0_8, Mixed, load_tests  # noqa: F401
+from cases_mixed import NEW, OLD, V0_8, V0_11, Mixed, load_tests  # noqa: F401
 from cases_mixed_serial import Beside08
 from followers import Background, exported, ok
 from harness import Cli, Workspace, wait_until
@@ -50,10 +50,9 @@ class Feeds(Beside08):
 
 
 class Mirrors(Mixed):
-    def setUp(self):
-        super().setUp()
-        if b"--into" not in Cli(endpoints="127.0.0.1:1", build=self.old)("follow", "--help").stdout:
-            self.skipTest("this release has no mirrors")
+    """Release 0.11.0 has mirrors, but neither protects nor promotes their targets."""
+
+    old = V0_11
 
     def start(self, build):
         workspace = self.enterContext(Workspace())

@@ -1,17 +1,46 @@
-"""Current nodes in a cluster with older releases: 0.8.0, 0.6.0 (which lacks several features) and 0.2.0 (which is rejected). See
-cases_mixed.py."""
+"""Current nodes in a cluster with older releases: 0.11.0, 0.8.0 and 0.6.0, each of which lacks some features, and 0.2.0, which is
+rejected. See cases_mixed.py."""
 
 import os
 
 import cases_mixed
 import seats
-from cases_mixed import NEW, OLD, SMALL, V0_6, V0_8, Mixed, load_tests  # noqa: F401
+from cases_mixed import NEW, OLD, SMALL, V0_6, V0_8, V0_11, Mixed, load_tests  # noqa: F401
 from cases_tls_nodes import SecureCluster, UnderLoad, keys
+from cases_tokens import id_of, status_with
 from client import *  # noqa: F403
 from harness import ROOT, Cli, Workspace, wait_until
 from traffic import ALL, TWO, missing, value_of
 
 TOO_OLD = os.path.join(ROOT, "build-released-0.2.0")
+
+
+class ServingBeside011(cases_mixed.Serving):
+    old = V0_11
+
+
+class TokensBeside011(cases_mixed.ClientTokens):
+    old = V0_11
+
+
+class HintsBeside011(cases_mixed.Hints):
+    old = V0_11
+
+
+class RebuildBeside011(cases_mixed.Rebuild):
+    old = V0_11
+
+
+class RebalancingBeside011(cases_mixed.Rebalancing):
+    old = V0_11
+
+
+class UpgradeFrom011(cases_mixed.Upgrade):
+    old = V0_11
+
+
+class TlsAndFeedsBeside011(cases_mixed.TlsAndFeeds):
+    old = V0_11
 
 
 class ServingBeside08(cases_mixed.Serving):
@@ -33,6 +62,46 @@ class TokensBeside06(cases_mixed.ClientTokens):
 class UpgradeFrom06(cases_mixed.Upgrade):
     old = V0_6
     can_go_back = False
+
+
+class BearerTokens(Mixed):
+    old = V0_11
+
+    def switch(self, cluster, build):
+        """Starts the stopped third node with this build, and with the HTTP API if the build has one."""
+        daemon = cluster.daemons[2]
+        daemon.run_by(build)
+        daemon.start(**({"ASHLAR_LISTEN_API": "127.0.0.1:0"} if build == NEW else {}))
+        cluster.wait_settled()
+
+    def ok(self, cli, *words):
+        done = cli(*words)
+        self.assertEqual(done.returncode, 0, (words, done.stderr))
+        return done.stdout.decode()
+
+    def test_the_first_token_waits_for_all_nodes_and_revoking_the_last_one_allows_a_downgrade(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        cli, third = Cli(cluster.daemons[0]), cluster.daemons[2]
+        for daemon, reason in (cluster.daemons[0], "requires version 0.15.0 or later.*n3"), (third, "tokens require version 0.15.0 or later"):
+            refused = Cli(daemon)("token", "create", "shop")
+            self.assertEqual((refused.returncode, refused.stdout), (1, b""))
+            self.assertRegex(refused.stderr.decode(), reason)
+
+        self.assertEqual(cluster.terminate(2), 0)
+        self.switch(cluster, NEW)
+        token = self.ok(cli, "token", "create", "shop").strip()
+        self.ok(Cli(third, build=self.old), "rights", "--apply", cluster.workspace.file("acl.json", self.ok(cli, "acl", "--json")))
+        self.assertEqual(status_with(token, third), 200)
+
+        self.assertEqual(cluster.terminate(2), 0)
+        third.run_by(self.old)
+        self.assertIn("0.15.0", third.refuses()[1])
+        self.switch(cluster, NEW)
+        self.ok(Cli(third), "token", "revoke", id_of(token))
+        self.assertEqual(cluster.terminate(2), 0)
+        self.switch(cluster, self.old)
+        self.ok(Cli(third, build=self.old), "put", "key", "value", "--level", "all")
+        self.assertEqual(self.ok(cli, "get", "key", "--level", "all"), "value")
 
 
 class TooOld(Mixed):
