@@ -142,8 +142,8 @@ class Run:
             self.progress.read_parts()
 
     def run_extended_checks(self, all_of_them: bool, options: list[str]) -> None:
-        due = subprocess.run(["tests/turns.py", *(["--all"] if all_of_them else [])], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
-        for name in [line.split()[0] for line in due.stdout.splitlines()][:None if all_of_them else 1]:
+        due = subprocess.run(["tests/turns.py", "--all" if all_of_them else "--check"], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
+        for name in [line.split()[0] for line in due.stdout.splitlines()]:
             self.progress.say(f"extended check: {name}")
             has_passed, self.progress.cpu_seconds[f"extended check {name}"] = self.execute(["tools/check", *options, name], None, {})
             if has_passed:
