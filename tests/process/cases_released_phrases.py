@@ -1,7 +1,7 @@
 """Freezes the phrases that released programs match in the messages of a node or in the output of the CLI.
 
 Programs before 0.16.0 had no reasons to decide by. Any message may be reworded as long as these cases pass. The list is complete for
-0.11.0 and 0.15.0 and must never grow, because later programs do not match messages (tests/house/wording.py). The comments name the
+0.11.0 and 0.15.0 and must never grow, because later programs do not match messages. The comments name the
 files that depend on each phrase, which are those of 0.15.0 unless they name another release.
 """
 
