@@ -276,7 +276,7 @@ class Writes(WithCrdtTable):
 
             done = sent("update", "k", "--increment", "1")
             self.assertEqual(done.returncode, 3)
-            wait_until("the request", lambda: node.calls)
+            wait_until("the request", lambda: node.calls[-1:] and node.calls[-1][0] != "hello")
             self.assertIn("--request-id " + node.calls[-1][1].options.request_id.hex(), done.stderr.decode())
             for words in (["put", "k", "v"], ["remove", "k"], ["put", "k", "v", "--if-absent"]):
                 done = sent(*words, "--json", "--request-id", ID)
@@ -378,12 +378,12 @@ class CtrlC(unittest.TestCase):
             if process == 0:
                 signal.signal(signal.SIGINT, signal.SIG_DFL)  # A background run of the tests ignores SIGINT, and bash would inherit that.
                 os.execvpe("bash", ["bash", "-c", loop], self.environment)
-            wait_until("the first get", lambda: len(node.calls) > 0)
+            wait_until("the first get", lambda: len(node.calls) > 1)
             os.write(terminal, b"\x03")
             _, status = os.waitpid(process, 0)
             os.close(terminal)
             self.assertEqual(os.waitstatus_to_exitcode(status), -signal.SIGINT)
-            self.assertEqual(len(node.calls), 1)
+            self.assertEqual([name for name, _ in node.calls], ["hello", "get"])
 
     def test_ctrl_c_ends_a_playground_that_is_still_starting_with_exit_code_130(self):
         with Workspace() as workspace:

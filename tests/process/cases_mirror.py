@@ -116,6 +116,19 @@ class TwoClusters(unittest.TestCase):
         ok(self.target, "follow", "loop", *into(self.east), "--force", "--until-caught-up")
         self.assert_equal_tables("loop")
 
+    def test_a_merged_value_survives_a_mirror_an_import_and_a_restore(self):
+        self.create("merged")
+        value = b"x" * 30_000
+        with Store(self.east.client_port) as store:
+            store.put(PutRequest(table="merged", key=b"k", value=value, overwrite=True, options=RequestOptions(merged_value=True)))
+        self.mirror("merged")
+        export, backups = self.workspace.file("merged.jsonl", ok(self.source, "export", "merged")), self.workspace.file("merged-backups")
+        ok(self.source, "import", export, "-t", "imported", "--create-table")
+        ok(self.source, "backup", "create", "--to", backups)
+        ok(self.source, "backup", "restore", "--from", backups, "-t", "merged", "--into", "restored")
+        for cli, table in (self.target, "merged"), (self.source, "imported"), (self.source, "restored"):
+            self.assertEqual(cli("get", "k", "-t", table).stdout, value, table)
+
     def test_a_mirror_stops_when_its_table_is_recreated(self):
         for table, side in (("new-target", self.target), ("new-source", self.source)):
             self.create(table)

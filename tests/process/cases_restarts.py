@@ -93,6 +93,22 @@ class SafeToStop(WholeCluster):
         self.assertIn("table scratch", result)
         self.assertNotIn("table default", result)
 
+    def test_the_porcelain_output_says_whether_waiting_can_help(self):
+        def words(*nodes):
+            return self.cli("node", "safe-to-stop", *nodes, "--porcelain").stdout.decode().splitlines()
+
+        self.assertEqual([words("n2"), words("n9")], [["verdict safe", "only_in_memory false"], ["error not_found"]])
+        self.assertEqual(self.cli("table", "create", "scratch", "--replicas", "1").returncode, 0)
+        self.addCleanup(self.cli, "table", "drop", "scratch", "--yes")
+        wait_until("only the lasting reason to remain", lambda: words("n2")[0] == "verdict never")
+        self.cluster.kill(2)
+        self.assertEqual(words("n2")[0], "verdict wait")
+
+    def test_the_porcelain_status_lists_the_nodes(self):
+        lines = self.cli("status", "--porcelain").stdout.decode().splitlines()
+        self.assertLessEqual({"standing joined", "replicator simple"}, set(lines))
+        self.assertRegex(lines[-1], r"^node name=n3 state=alive member=true epoch=\d+ hints_stored=\d+ rack=\w+$")
+
     def test_a_rolling_restart_stops_when_a_node_crashes_soon_after_its_start(self):
         asked = self.workspace.file("asked")
         with subprocess.Popen([self.cli.program, "cluster", "rolling-restart", "--command", "touch " + asked, "--from", "n2", "--stable-for", "2m",
@@ -150,6 +166,16 @@ class SafeToStop(WholeCluster):
     def test_a_dry_run_lists_the_nodes(self):
         done = self.cli("cluster", "rolling-restart", "--dry-run", "--skip", "n2")
         self.assertEqual((done.returncode, done.stdout), (0, b"would restart n1\nwould restart n3\n"), done.stderr)
+
+
+class InMemory(unittest.TestCase):
+    def test_the_check_reports_that_a_node_may_have_the_last_copy(self):
+        with Workspace() as workspace:
+            cluster = Cluster(workspace, 3, storage_engine__use="memory").start()
+            cli = cli_of(cluster, 0)
+            self.assertFalse(cli.json("node", "safe-to-stop", "n2", "--wait", "60s")[1]["only_in_memory"])
+            cluster.kill(2)
+            self.assertEqual(cli("node", "safe-to-stop", "n2", "--porcelain").stdout, b"verdict wait\nonly_in_memory true\n")
 
 
 class ByMachine(unittest.TestCase):

@@ -103,7 +103,7 @@ Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<imp
             continue;
         }
         failed_keys.push_back(open[i]);
-        last = failed(item.detail);
+        last = failed(item.detail, fault_of_item(item).refusal.reason);
         last.error_code = item.error_code;
     }
     open = std::move(failed_keys);

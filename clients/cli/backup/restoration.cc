@@ -270,7 +270,7 @@ Result<Done> Restoration::add(RestoredTable& table, import::Record record) {
         if (value.kind.empty()) largest = std::max(largest, value.bytes.size());
     }
     table.bytes += record.key.size();
-    const std::size_t most = table.habits.entry_bytes_max;
+    const std::size_t most = table.habits.record_bytes_max();
     if (wanted_.dry_run && most > 0 && record.key.size() + largest > most)
         table.tally.refuse("entry over the limit of " + std::to_string(most) + " bytes (limits.entry_bytes)",
                            preview(record.key, import::example_bytes));

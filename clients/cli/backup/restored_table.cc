@@ -28,6 +28,7 @@ RestoredTable::RestoredTable(Session& session, const BackupTable& table, const s
 Result<Done> RestoredTable::look() {
     if (auto looked = target_.look(); !looked) return looked;
     habits.entry_bytes_max = target_.entry_bytes_max();
+    habits.accept_merged_values(target_.merged_bytes_max());
     exists = target_.place().table_id.has_value();
     if (!target_.facts().told) return failed("cannot look up the table: " + target_.facts().why_not);
     const std::string& resolver = exists ? target_.facts().table->resolver : from.resolver;

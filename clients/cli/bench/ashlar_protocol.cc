@@ -5,6 +5,7 @@
 
 #include "Ashlar.h"
 #include "bench/protocol.h"
+#include "connection/connection.h"
 
 namespace ashlar::cli::bench {
 namespace {
@@ -15,6 +16,9 @@ using apache::thrift::transport::TMemoryBuffer;
 constexpr std::size_t length_bytes = 4;
 /// The offset of the method name in a response, after the version and the name's length.
 constexpr std::size_t name_at = 8;
+/// How the response to `hello` begins, and the header of the field that follows its call number if it has succeeded.
+constexpr std::string_view hello_reply{"\x80\1\0\2\0\0\0\5hello", 13}, result_field{"\14\0\0", 3};
+constexpr std::size_t hello_result_at = length_bytes + hello_reply.size() + 4;
 constexpr std::size_t answer_bytes_max = 64 * 1024 * 1024;
 
 std::vector<std::string> values_of(std::vector<thrift::VersionValue>& versions) {
@@ -36,6 +40,12 @@ public:
         put_if_.__set_options(options);
         scan_.__set_table(std::move(table));
         scan_.__set_options(get_.options);
+        hello_ = framed([this] { client_.send_hello(default_request<thrift::HelloRequest>()); });
+    }
+
+    std::string preface() const override { return hello_; }
+    void set_repeated(bool is_repeated) override {
+        put_.options.__isset.repeated = put_.options.repeated = is_repeated;
     }
 
     std::string_view get(const std::string& key) override {
@@ -71,16 +81,27 @@ public:
         std::size_t length = 0;
         for (std::size_t i = 0; i < length_bytes; ++i) length = length << 8 | static_cast<unsigned char>(bytes[i]);
         if (length > answer_bytes_max) return std::nullopt;
-        return length + length_bytes;
+        length += length_bytes;
+        if (!bytes.substr(length_bytes).starts_with(hello_reply)) return length;
+        // The response to the preface counts as part of the next response, unless the node has rejected the connection.
+        if (bytes.size() < length) return 0;
+        if (!bytes.substr(std::min(length, hello_result_at)).starts_with(result_field)) return length;
+        const auto next = size_of(bytes.substr(length));
+        return next.value_or(0) == 0 ? next : length + *next;
     }
 
     Answer read(Call call, std::string_view answer) override {
         Answer out;
-        answer.remove_prefix(length_bytes);
+        answer.remove_prefix(std::min(answer.size(), length_bytes));
         // The buffer only reads these bytes, although it takes a non-const pointer.
         response_buffer_->resetBuffer(reinterpret_cast<std::uint8_t*>(const_cast<char*>(answer.data())),  // NOLINT
                                       static_cast<std::uint32_t>(answer.size()));
         try {
+            if (answer.starts_with(hello_reply)) {
+                thrift::HelloResponse hello;
+                client_.recv_hello(hello);
+                return read(call, answer.substr(answer.size() - response_buffer_->available_read()));
+            }
             if (call == Call::put && answer.substr(std::min(answer.size(), name_at)).starts_with("put_if"))
                 decode_put_if(out);
             else
@@ -139,6 +160,7 @@ private:
     }
 
     const bool conditional_;
+    std::string hello_;
     thrift::PutIfRequest put_if_;
     thrift::GetRequest get_;
     thrift::PutRequest put_;

@@ -247,6 +247,7 @@ void Driver::send(std::size_t at) {
     request.sent = Clock::now();
     request.waits_for = connection.link ? "" : "no node can be reached";
     if (!connection.link) return;
+    if (!request.id.empty()) protocol_.set_repeated(std::exchange(request.was_sent, true));
     if (request.call == Call::put) values_.make(request.key, request.version, value_);
     const std::string_view bytes = request.call == Call::scan ? protocol_.scan(connection.page, chooser_.scan_entries())
                                    : request.call == Call::get

@@ -67,6 +67,7 @@ private:
         std::uint32_t version = 0;  ///< The version being written, or 0 if no write has begun.
         std::string context, id;    ///< The causal context and the request ID of the write.
         std::string waits_for;      ///< If not empty, the reason why the request waits to be retried on a new link.
+        bool was_sent = false;      ///< The write has been sent before.
         Clock::time_point due, sent;
     };
     struct Connection {

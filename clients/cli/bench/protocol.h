@@ -47,6 +47,8 @@ public:
     /// A put without a context overwrites the key. `id` is the request ID that identifies retries, and may be empty.
     virtual std::string_view put(const std::string& key, const std::string& value, const std::string& context,
                                  const std::string& id) = 0;
+    /// Says whether the following puts are retries, of which an earlier attempt may have arrived.
+    virtual void set_repeated(bool) {}
     virtual std::string_view scan(const std::string& page, int entries) = 0;
     virtual bool can_scan() const { return true; }
 

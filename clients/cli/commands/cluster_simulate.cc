@@ -108,11 +108,11 @@ Exit run(const RingSimulation& wanted, Session& session) {
         const std::string line = printed.substr(at, end - at);
         at = end + 1;
         const std::size_t space = std::min(line.find(' '), line.size() - 1);
-        const std::string value = line.substr(space + 1);
-        if (line.starts_with("lost "))
+        const std::string name = line.substr(0, space), value = line.substr(space + 1);
+        if (name == "lost")
             lost = value;
         else
-            std::from_chars(value.data(), value.data() + value.size(), found[line.substr(0, space)]);
+            std::from_chars(value.data(), value.data() + value.size(), found[name]);
     }
     if (!session.json) {
         print_simulation(wanted, found, lost, session.out);

@@ -102,6 +102,11 @@ Result<Done> Run::prepare() {
     if (auto done = open_acked(); !done) return done;
     if (auto done = text_->open_reader(target_.entry_bytes_max()); !done) return done;
     first_ = text_->reader().next();
+    // An export states the expiry or the kind of every value, and usually the table's settings.
+    const auto is_exported = [](const Value& one) { return one.never_expires || one.expires_us || !one.kind.empty(); };
+    if (!first_.settings.empty() ||
+        (wanted_.ttl_field.empty() && std::ranges::any_of(first_.record.values, is_exported)))
+        habits_.accept_merged_values(target_.merged_bytes_max());
     if (auto done = target_.prepare(first_.settings); !done) return done;
     restorer_.know(target_.merges());
     return load_progress();
@@ -206,7 +211,7 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
         if (value.kind.empty()) largest = std::max(largest, value.bytes.size());
         expired = expired && value.expires_us && *value.expires_us <= now;
     }
-    const std::size_t most = habits_.entry_bytes_max;
+    const std::size_t most = habits_.record_bytes_max();
     if (most > 0 && record.key.size() + largest > most) {
         batch_.tally.refuse("entry over the limit of " + std::to_string(most) + " bytes",
                             preview(record.key, example_bytes) + ": key " + std::to_string(record.key.size()) +

@@ -23,11 +23,13 @@ Exit run_increment(const thrift::IncrementRequest& request, Session& session) {
     const auto& constants = thrift::g_ashlar_constants;
     if (answer->outcome == constants.INCREMENT_OVERFLOW)
         return session.fail(failed(kit::text("not incremented: the value is ", answer->value, ", and adding ",
-                                             request.amount, " would overflow a signed 64-bit integer")));
+                                             request.amount, " would overflow a signed 64-bit integer"),
+                                   "overflow"));
     const bool is_applied = answer->outcome == constants.INCREMENT_APPLIED;
     if (!is_applied && answer->outcome != constants.INCREMENT_OUT_OF_BOUNDS)
         return session.fail(failed(kit::text("not incremented: the value of \"", session.shown(request.key),
-                                             "\" is not a signed 64-bit integer in plain decimal form, such as -42")));
+                                             "\" is not a signed 64-bit integer in plain decimal form, such as -42"),
+                                   "not_a_number"));
     if (session.json) {
         auto document = json_document();
         document["table"] = request.table;

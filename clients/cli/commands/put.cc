@@ -107,6 +107,7 @@ thrift::IncrementRequest as_increment(const Update& update, std::int64_t amount)
     if (update.min) request.__set_min(*update.min);
     if (update.max) request.__set_max(*update.max);
     if (update.ttl_s) request.__set_ttl_s(*update.ttl_s);
+    if (update.ttl_s) request.__set_adds_ttl(true);
     request.__set_options(update.options);
     return request;
 }

@@ -13,6 +13,7 @@ namespace {
 struct SafeToStop {
     thrift::CheckStopRequest request;
     std::int64_t wait_s = 0;
+    bool is_porcelain = false;
 };
 
 boost::json::array json_texts(const std::vector<std::string>& texts) {
@@ -24,6 +25,7 @@ Exit run_safe_to_stop(const SafeToStop& wanted, Session& session) {
     const auto checked =
         restart::wait_for_passing_reasons(session.admin_route, wanted.request, deadline,
                                           [&](const std::string& line) { session.out.remark(escape(line)); });
+    if (!checked && wanted.is_porcelain && !session.json) session.out.line("error " + reason_of(checked.failure()));
     if (!checked) return session.fail(checked.failure());
     const bool safe = checked->reasons.empty();
     const std::string who = kit::joined(wanted.request.nodes);
@@ -34,13 +36,17 @@ Exit run_safe_to_stop(const SafeToStop& wanted, Session& session) {
         document["reasons"] = json_texts(checked->reasons);
         document["lasting"] = checked->lasting;
         document["notes"] = json_texts(checked->notes);
+        document["verdict"] = restart::verdict_of(*checked);
+        document["only_in_memory"] = restart::is_only_in_memory(*checked);
         session.document(document);
+    } else if (wanted.is_porcelain) {
+        session.out.line(std::string("verdict ") + restart::verdict_of(*checked));
+        session.out.line(std::string("only_in_memory ") + (restart::is_only_in_memory(*checked) ? "true" : "false"));
     } else if (safe) {
         session.out.line("it is safe to stop " + escape(who));
         for (const std::string& note : checked->notes) session.out.line("  " + escape(note));
-    } else {
-        return session.fail(failed(restart::unsafe_text(who, *checked)));
     }
+    if (!safe && !session.json) return session.fail(restart::unsafe_to_stop(who, *checked));
     return safe ? Exit::ok : Exit::failed;
 }
 
@@ -104,6 +110,7 @@ void add_restarts(Verb& ashlar) {
     safe.option("name", &wanted.request.nodes, "Nodes that would be stopped together, or machine:NAME").required();
     ignore_table_option(safe, wanted.request.ignored_tables);
     wait_option(safe, wanted.wait_s, "Wait this long for the nodes to become safe to stop");
+    safe.option("--porcelain", &wanted.is_porcelain, "Print the result in fixed words, for scripts");
 
     Verb& rolling =
         ashlar.verb("cluster").verb("rolling-restart", "Restart the nodes one at a time, each when it is safe");

@@ -6,6 +6,7 @@
 #include "commands/status_nodes.h"
 #include "kit/joined.h"
 #include "kit/quantity.h"
+#include "kit/text.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -18,6 +19,7 @@ using Client = thrift::AshlarAdminClient;
 struct Status {
     bool counters = false;
     bool all = false;
+    bool is_porcelain = false;
 };
 
 json::object json_facts(const std::vector<thrift::Fact>& facts) {
@@ -113,6 +115,34 @@ Exit exit_of(const thrift::StatusResponse& status) {
     return status.health == thrift::g_ashlar_admin_constants.HEALTH_REFUSING ? Exit::failed : Exit::ok;
 }
 
+const char* standing_of(const thrift::StatusResponse& status) {
+    if (status.epoch == 0) return "forming";
+    const bool is_removed =
+        status.__isset.removed ? status.removed : reason_of_older_node(0, status.problem) == "removed";
+    return is_removed ? "removed" : "joined";
+}
+
+/// Escapes a text so that it is one word.
+std::string as_word(const std::string& text) {
+    std::string out;
+    for (const char sign : escape(text)) out += sign == ' ' ? "\\x20" : std::string(1, sign);
+    return out;
+}
+
+/// The words are a contract with scripts (packaging/man/ashlar.1). Lines and fields may be added, but never changed.
+void print_porcelain(const thrift::StatusResponse& status, Output& out) {
+    out.line(kit::text("standing ", standing_of(status), "\nhealth ", health_name(status.health), "\nepoch ",
+                       status.epoch, "\nuptime_s ", status.uptime_s));
+    if (status.__isset.replicator) out.line("replicator " + as_word(status.replicator));
+    if (!status.problem.empty()) out.line("problem " + escape(status.problem));
+    for (const auto& node : status.nodes) {
+        const auto placed = std::ranges::find(status.members, node.node, &thrift::RingMember::node);
+        out.line(kit::text("node name=", as_word(node.name), " state=", node.state, " member=",
+                           node.member ? "true" : "false", " epoch=", node.epoch, " hints_stored=", node.hints_kept,
+                           " rack=", as_word(placed == status.members.end() ? node.rack : placed->rack)));
+    }
+}
+
 void print_json(const thrift::StatusResponse& status, bool counters, Session& session) {
     auto document = json_document();
     document["state"] = status.state;
@@ -147,6 +177,8 @@ void print_json(const thrift::StatusResponse& status, bool counters, Session& se
     for (const auto& [endpoint, why] : session.admin.passed_over()) silent[endpoint] = why;
     document["silent"] = std::move(silent);
     document["engine"] = json_facts(status.engine);
+    document["standing"] = standing_of(status);
+    if (status.__isset.replicator) document["replicator"] = status.replicator;
     if (counters) document["counters"] = json_facts(status.counters);
     session.document(document);
 }
@@ -211,10 +243,11 @@ Exit run(const Status& wanted, Session& session) {
     request.__set_counters(wanted.counters);
     session.admin.take_waiting();  // it says what it waits for
     auto status = session.admin.ask(Repeat::elsewhere, &Client::status, request);
+    if (!status && wanted.is_porcelain && !session.json) session.out.line("error " + reason_of(status.failure()));
     if (!status) return session.fail(status.failure());
     complain_of_silent(*status, session);
-    if (session.json) {
-        print_json(*status, wanted.counters, session);
+    if (session.json || wanted.is_porcelain) {
+        session.json ? print_json(*status, wanted.counters, session) : print_porcelain(*status, session.out);
         return exit_of(*status);
     }
     Output& out = session.out;
@@ -246,6 +279,7 @@ void add_status(Verb& ashlar) {
     auto& wanted = status.does<Status>(run);
     status.option("--counters", &wanted.counters, "Also show storage engine statistics and the node's counters");
     status.option("--all", &wanted.all, "List every node; above 50 nodes, the default is to list those in trouble");
+    status.option("--porcelain", &wanted.is_porcelain, "Print the status in fixed words, for scripts");
     status.footer =
         "The first line is Healthy, Warning (something needs attention) or Unhealthy (requests at a table's default\n"
         "consistency level are being rejected). The exit code is 1 if it is Unhealthy, and 3 if no node is reachable.";

@@ -36,6 +36,11 @@ struct Failure {
     bool unknown_call = false;    ///< the server has no such call
     bool fails_over = false;      ///< the connection broke, and there is another endpoint that is worth trying
     std::string request_id = {};  ///< hex; of a write that may be tried again by it
+    /// The node's reason, or a fixed word for a failure of the command's own. If it is empty, the JSON output has the
+    /// name of the error code, or else of the exit code.
+    std::string reason = {};
+    bool may_have_landed = false;  ///< If the request was a write, it may have been applied.
+    bool names_cluster = false;    ///< The sentence says at which of a mirror's two clusters the failure occurred.
 };
 
 template <class T>
@@ -59,8 +64,8 @@ private:
 /// Success without a value.
 struct Done {};
 
-inline Failure failed(std::string sentence) {
-    return Failure{Exit::failed, std::move(sentence), 0, {}, {}};
+inline Failure failed(std::string sentence, std::string reason = {}) {
+    return Failure{Exit::failed, std::move(sentence), 0, {}, {}, false, false, {}, std::move(reason)};
 }
 /// Reports the errno of a failed system call as "cannot ACTION PATH: reason".
 inline Failure cannot(const std::string& action, const std::string& path) {

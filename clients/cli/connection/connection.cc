@@ -19,7 +19,8 @@ constexpr std::int64_t grace_ms = 2000;
 bool has_joined(const std::shared_ptr<client::Wire>& wire, bool is_admin) {
     thrift::StatusResponse status;
     thrift::HelloResponse hello;
-    is_admin ? thrift::AshlarAdminClient(wire).status(status, {}) : thrift::AshlarClient(wire).hello(hello, {});
+    is_admin ? thrift::AshlarAdminClient(wire).status(status, {})
+             : thrift::AshlarClient(wire).hello(hello, default_request<thrift::HelloRequest>());
     return status.epoch != 0 || hello.epoch != 0;
 }
 
@@ -73,6 +74,7 @@ ConnectionBase::ConnectionBase(Route route, bool is_admin) : route_(std::move(ro
     channel_.hasty_connect_ms = greeting_ms;
     channel_.greet = [is_admin](const auto& wire) { return greet(wire, is_admin); };
     channel_.greets_only_node = false;
+    if (!is_admin) channel_.hello = default_request<thrift::HelloRequest>();
 }
 
 void ConnectionBase::take_waiting() {
@@ -83,7 +85,7 @@ void ConnectionBase::stay_in_cluster(std::string cluster_id) {
     channel_.greets_only_node = true;
     channel_.greet = [cluster_id](const std::shared_ptr<client::Wire>& wire) {
         thrift::HelloResponse hello;
-        thrift::AshlarClient(wire).hello(hello, {});
+        thrift::AshlarClient(wire).hello(hello, default_request<thrift::HelloRequest>());
         if (hello.epoch == 0) throw Fault(Fault::Kind::unreachable, "has not joined a cluster yet");
         if (hello.cluster_id == cluster_id) return true;
         thrift::StoreError stranger;

@@ -28,6 +28,15 @@ struct Route {
 
 using GoOn = client::Channel::GoOn;
 
+/// Returns the request for a call that needs no arguments. Every `hello` names the command and its API version.
+template <class Request>
+Request default_request() {
+    if constexpr (std::is_same_v<Request, thrift::HelloRequest>)
+        return client::hello_of("ashlar");
+    else
+        return {};
+}
+
 /// A backoff that also ends when the command is interrupted.
 Backoff interruptible_backoff();
 /// Returns a retry policy that retries the faults which `is_worth_it` accepts, with interruptible_backoff().
@@ -88,8 +97,8 @@ public:
 
     /// Calls one Thrift method with `request`. `repeat` and `go_on` control failover and retries.
     template <class Answer, class Request>
-    Result<Answer> ask(Repeat repeat, void (Client::*method)(Answer&, const Request&), const Request& request = {},
-                       const GoOn& go_on = {}) {
+    Result<Answer> ask(Repeat repeat, void (Client::*method)(Answer&, const Request&),
+                       const Request& request = default_request<Request>(), const GoOn& go_on = {}) {
         const auto call = [&](Client& client) {
             Answer out;
             (client.*method)(out, request);

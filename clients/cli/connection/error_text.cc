@@ -22,42 +22,28 @@ std::string advice(const thrift::StoreError& error) {
     return "";
 }
 
-}  // namespace
-
-std::string_view error_name(std::int32_t error_code) {
-    if (error_code == api.ERROR_INVALID_REQUEST) return "invalid_request";
-    if (error_code == api.ERROR_UNAVAILABLE) return "unavailable";
-    if (error_code == api.ERROR_TIMED_OUT) return "timed_out";
-    if (error_code == api.ERROR_OVERLOADED) return "overloaded";
-    if (error_code == api.ERROR_NOT_AUTHORIZED) return "not_authorized";
-    if (error_code == api.ERROR_NO_SPACE) return "no_space";
-    if (error_code == api.ERROR_IO) return "io";
-    if (error_code == api.ERROR_CORRUPT) return "corrupt";
-    if (error_code == api.ERROR_CONFLICT) return "conflict";
-    if (error_code == api.ERROR_UNSUPPORTED) return "unsupported";
-    if (error_code == api.ERROR_NOT_FOUND) return "not_found";
-    if (error_code == api.ERROR_CLOSED) return "closed";
-    return "unknown";
+Failure refused(const Fault& fault) {
+    const thrift::StoreError& error = fault.refusal;
+    Failure out = failed(error.detail.empty() ? error_name(error.error_code) : error.detail, error.reason);
+    out.sentence += advice(error);
+    out.exit = exit_of(error.error_code);
+    out.error_code = error.error_code;
+    out.may_have_landed = fault.may_have_landed();
+    if (error.__isset.retry_after_ms) out.retry_after_ms = error.retry_after_ms;
+    if (error.__isset.achieved) out.achieved = error.achieved;
+    return out;
 }
+
+}  // namespace
 
 bool is_lasting(std::int32_t error_code) {
     return error_code == api.ERROR_NOT_AUTHORIZED || error_code == api.ERROR_NO_SPACE || error_code == api.ERROR_IO ||
            error_code == api.ERROR_UNSUPPORTED || error_code == api.ERROR_NOT_FOUND || error_code == api.ERROR_CLOSED;
 }
 
-Failure refused(const thrift::StoreError& error) {
-    Failure out = failed(error.detail.empty() ? std::string(error_name(error.error_code)) : error.detail);
-    out.sentence += advice(error);
-    out.exit = exit_of(error.error_code);
-    out.error_code = error.error_code;
-    if (error.__isset.retry_after_ms) out.retry_after_ms = error.retry_after_ms;
-    if (error.__isset.achieved) out.achieved = error.achieved;
-    return out;
-}
-
 Failure failure_of(const Fault& fault) {
     using Kind = Fault::Kind;
-    if (fault.kind == Kind::refused) return refused(fault.refusal);
+    if (fault.kind == Kind::refused) return refused(fault);
     const std::string node = fault.node.text();
     const std::map<Kind, std::string> sentences{
         {Kind::unknown_call, node + " runs an older version that does not support this call: " + fault.what()},
@@ -73,6 +59,8 @@ Failure failure_of(const Fault& fault) {
     Failure out = failed(sentences.at(fault.kind));
     if (fault.is_unanswered()) out.exit = Exit::unreachable;
     out.unknown_call = fault.kind == Kind::unknown_call;
+    if (out.unknown_call) out.reason = error_name(api.ERROR_UNSUPPORTED);
+    out.may_have_landed = fault.may_have_landed();
     out.fails_over = fault.fails_over;
     return out;
 }

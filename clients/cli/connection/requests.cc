@@ -70,6 +70,9 @@ Result<Done> write_key(Session& session, const std::string& table, const std::st
     if (done.failure().sentence != out.sentence)
         out.sentence += "; the last retry failed with: " + done.failure().sentence;
     out.request_id = kit::hex(options.request_id);
+    out.reason = client::api.REASON_OUTCOME_UNKNOWN;
+    // The nodes cannot tell whether the write was applied, so neither a further retry nor `settle` would help.
+    if (done.failure().reason == client::api.REASON_OUTCOME_UNKNOWN) return out;
     out.sentence += "; to retry it as the same write, add --request-id " + out.request_id;
     if (is_serial) out.sentence += "; `ashlar settle` with this option tells whether the write was applied";
     return out;

@@ -1,5 +1,8 @@
 #include "connection/session.h"
 
+#include <array>
+
+#include "common/signals.h"
 #include "host/security/misplaced_tokens.h"
 #include "kit/quoted_name.h"
 #include "output/byte_text.h"
@@ -7,9 +10,19 @@
 
 namespace ashlar::cli {
 
+std::string reason_of(const Failure& failure) {
+    static constexpr std::array of_exit{"failed",           "failed",    "usage",   "unreachable",
+                                        "too_few_replicas", "not_found", "conflict"};
+    if (!failure.reason.empty()) return failure.reason;
+    if (failure.error_code != 0) return error_name(failure.error_code);
+    const auto exit = static_cast<std::size_t>(failure.exit);
+    return interrupted() != 0 || exit >= of_exit.size() ? "interrupted" : of_exit.at(exit);
+}
+
 boost::json::object json_failure(const Failure& failure) {
     boost::json::object error = {{"detail", host::redact_tokens(failure.sentence)},
-                                 {"exit", static_cast<int>(failure.exit)}};
+                                 {"exit", static_cast<int>(failure.exit)},
+                                 {"reason", reason_of(failure)}};
     if (failure.error_code != 0) {
         error["code"] = failure.error_code;
         error["name"] = error_name(failure.error_code);

@@ -24,6 +24,8 @@ struct Common {
     bool hex = false;
 };
 
+/// Returns the fixed word by which a script recognises the failure.
+std::string reason_of(const Failure& failure);
 boost::json::object json_failure(const Failure& failure);
 /// Says why on standard error, as JSON on standard output too where that is asked for, and gives the exit code.
 Exit tell(const Failure& failure, bool json, Output& out);

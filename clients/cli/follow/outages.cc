@@ -28,10 +28,7 @@ Result<client::PatientChannel> open_patient_channel(Session& session) {
             if (!std::exchange(reasons, {}).empty()) session.out.remark("(the cluster responds again)");
             return;
         }
-        // Do not report a table's rate limit as an outage. Errors about a node's own limits also ask the client to
-        // retry later, but they name a setting that begins with "limits." and are reported.
-        const std::string_view what = fault->what();
-        if (fault->refusal.__isset.retry_after_ms && what.find("limits.") == std::string_view::npos) return;
+        if (fault->refusal.reason == client::api.REASON_RATE_LIMITED) return;  // That is not an outage.
         if (reasons.size() < outage_reasons_most && reasons.insert(without_digits(fault->what())).second)
             session.out.remark("(retrying: " + escape(fault->what()) + ")");
     };

@@ -16,8 +16,17 @@ std::string new_copy_id() {
     return kit::copy_id(WallTime{now_us()}, client::new_request_id());
 }
 
-bool should_resend(std::int32_t error_code, bool may_have_landed) {
-    return client::is_transient(error_code) || (may_have_landed && error_code == client::api.ERROR_INVALID_REQUEST);
+void set_copy_id(thrift::RequestOptions& options, const std::string& id) {
+    std::int64_t ms = 0;
+    for (const char byte : id.substr(0, kit::copy_mark_offset)) ms = ms << 8 | static_cast<unsigned char>(byte);
+    options.__set_request_id(id);
+    options.__set_copied_until_us(ms * 1000);
+}
+
+bool needs_new_id(const client::Fault& fault) {
+    const std::string& reason = fault.refusal.reason;
+    return reason == client::api.REASON_OUTCOME_UNKNOWN || reason == client::api.REASON_REQUEST_ID_TOO_OLD ||
+           reason == client::api.REASON_REQUEST_ID_AHEAD;
 }
 
 /// A value that expires within this time is sent with a relative TTL and without its absolute expiry time. A node whose

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "ashlar_types.h"
+#include "client/fault.h"
 #include "import/record.h"
 #include "import/tally.h"
 
@@ -52,7 +52,15 @@ struct Habits {
     bool fills_gaps = false;
     /// Each value keeps its original write time, even though it replaces the key's value.
     bool keeps_times = false;
+    std::size_t merged_bytes_max = 0;  ///< The higher limit for copies of stored values, or 0 if it does not apply.
 
+    /// Declares that the values are copies, which may have been merged from siblings and so exceed entry_bytes_max.
+    void accept_merged_values(std::size_t bytes_max) {
+        merged_bytes_max = bytes_max;
+        options.__set_merged_value(true);
+    }
+    /// The size limit for a key and a plain value, or 0 if unknown.
+    std::size_t record_bytes_max() const { return std::max(entry_bytes_max, merged_bytes_max); }
     /// Returns the expiry to send with a value.
     Expiry expiry_of(const Value& value) const;
 };
@@ -62,8 +70,9 @@ std::int64_t seconds_left(std::int64_t expires_us, std::int64_t now_us);
 std::int64_t now_us();
 /// Returns a request ID which tells a serial table that the write is a copy (kit/copy_id.h).
 std::string new_copy_id();
-/// Whether a failed write should be sent again: after a transient error, or if a serial table reports that the outcome
-/// is unknown. That report can follow a change of leader, if the write's ID is older than an earlier copy of the key.
-bool should_resend(std::int32_t error_code, bool may_have_landed);
+/// Sets the ID of a copy, and the time in that ID as `copied_until_us`. Nodes before 0.16.0 know only the ID.
+void set_copy_id(thrift::RequestOptions& options, const std::string& id);
+/// Whether a write was rejected because of its request ID, so that it can be completed only with a new one.
+bool needs_new_id(const client::Fault& fault);
 
 }  // namespace ashlar::cli::import

@@ -67,7 +67,9 @@ std::optional<std::string> bytes_of(const json::object& from, std::string_view s
         why.reason = coded + " is not base64";
         return std::nullopt;
     }
-    why.reason = "no " + std::string(name);
+    why = {name == "key" ? "no member named key: choose the key with --key-field"
+                         : "no member named value: use --key-field key to store whole objects",
+           names_of(from)};
     return std::nullopt;
 }
 
@@ -126,19 +128,12 @@ Found exported(const json::object& object, std::string_view spelled) {
     }
     const json::value* key = object.if_contains("key");
     auto bytes = key != nullptr ? key_of(*key, spelled, "key", why) : bytes_of(object, spelled, "key", why);
-    if (!bytes) {
-        if (why.reason == "no key") why = {"no member named key: choose the key with --key-field", names_of(object)};
-        return refuse(why.reason, why.detail);
-    }
+    if (!bytes) return refuse(why.reason, why.detail);
     out.record.key = std::move(*bytes);
     const json::value* siblings = object.if_contains("siblings");
     const bool added = siblings == nullptr ? add_value(object, spelled, out.record, why)
                                            : add_siblings(*siblings, spelled, out.record, why);
-    if (!added) {
-        if (why.reason == "no value")
-            why = {"no member named value: use --key-field key to store whole objects", names_of(object)};
-        return refuse(why.reason, why.detail);
-    }
+    if (!added) return refuse(why.reason, why.detail);
     note_unused(object, out.unused);
     if (siblings != nullptr)
         for (const json::value& one : siblings->get_array()) note_unused(one.get_object(), out.unused);

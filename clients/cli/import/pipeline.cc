@@ -25,12 +25,6 @@ std::vector<std::size_t> all_of(const Batch& batch) {
     return out;
 }
 
-Failure item_failure(const thrift::MultiPutItem& item) {
-    Failure out = failed(item.detail);
-    out.error_code = item.error_code;
-    return out;
-}
-
 }  // namespace
 
 thrift::MultiPutRequest Pipeline::request_of(const Flight& flight, const Which& which) const {
@@ -38,7 +32,8 @@ thrift::MultiPutRequest Pipeline::request_of(const Flight& flight, const Which& 
     thrift::MultiPutRequest out;
     out.__set_table(habits.table);
     thrift::RequestOptions options = habits.options;
-    options.__set_request_id(flight.request_id);
+    set_copy_id(options, flight.request_id);
+    if (flight.is_repeated) options.__set_repeated(true);
     out.__set_options(options);
     for (std::size_t index : which) {
         const Record& record = flight.batch.records[index];
@@ -107,6 +102,7 @@ Result<Done> Pipeline::lost(const Failure& failure) {
     for (Flight& flight : in_flight_) {
         if (!std::exchange(flight.awaited, false)) continue;
         flight.again = all_of(flight.batch);
+        flight.is_repeated = true;
         flight.why = failure.sentence;
     }
     return Done{};
@@ -134,6 +130,7 @@ Result<Done> Pipeline::receive(Flight& flight) {
 }
 
 Result<Done> Pipeline::refused_whole(Flight& flight, const Which& which, const Failure& failure) {
+    flight.is_repeated = flight.is_repeated || failure.may_have_landed;
     if (!is_transient(failure.error_code)) return failure;
     flight.again = which;
     flight.why = failure.sentence;
@@ -148,6 +145,7 @@ Result<Done> Pipeline::judge(Flight& flight, const Which& which, const thrift::M
     }
     flight.again.clear();
     flight.not_before_ms = 0;
+    bool renews_id = false;
     for (std::size_t i = 0; i < which.size(); ++i) {
         const thrift::MultiPutItem& item = answer.items[i];
         if (item.status == thrift::g_ashlar_constants.STATUS_OK) {
@@ -157,18 +155,28 @@ Result<Done> Pipeline::judge(Flight& flight, const Which& which, const thrift::M
             continue;
         }
         std::string example = preview(flight.batch.records[which[i]].key, example_bytes) + ": " + item.detail;
-        if (should_resend(item.error_code, item.may_have_landed)) {
+        const Fault fault = fault_of_item(item);
+        if (fault.is_transient() || needs_new_id(fault)) {
+            renews_id = renews_id || needs_new_id(fault);
+            flight.is_repeated = flight.is_repeated || fault.may_have_landed();
             flight.again.push_back(which[i]);
             flight.why = item.detail;
             if (item.__isset.retry_after_ms)
                 flight.not_before_ms = std::max<std::int64_t>(flight.not_before_ms, item.retry_after_ms);
         } else if (is_lasting(item.error_code)) {
-            return item_failure(item);
+            Failure out = failed(item.detail, fault.refusal.reason);
+            out.error_code = item.error_code;
+            return out;
         } else if (item.error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) {
             flight.batch.tally.refuse("refused by the node", example);
         } else {
-            flight.batch.tally.fail(std::string(error_name(item.error_code)), example);
+            flight.batch.tally.fail(error_name(item.error_code), example);
         }
+    }
+    // The records must still be stored, and a second copy of a plain value does no harm.
+    if (renews_id) {
+        flight.request_id = new_copy_id();
+        flight.is_repeated = false;
     }
     return Done{};
 }

@@ -2,7 +2,8 @@
 //
 // Never two writes of one key in flight at once: they would race and leave siblings. Items the node could not take
 // at the moment (overloaded, timed out) are sent again, a bounded number of times; lasting refusals stop all. What was
-// in flight when a node went away is sent again to the next endpoint under the same request id.
+// in flight when a node went away is sent again to the next endpoint under the same request id. If the node cannot
+// tell whether it has applied that attempt, the records are written again with a new one.
 #pragma once
 
 #include <chrono>
@@ -39,6 +40,7 @@ private:
         Batch batch;
         std::string request_id;
         std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
+        bool is_repeated = false;        ///< An attempt with this ID may have been applied.
         bool awaited = false;            ///< its answer is still to come
         Which again;                     ///< records to send once more
         std::string why;                 ///< what the node said of the last of them

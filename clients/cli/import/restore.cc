@@ -19,8 +19,7 @@ constexpr std::int64_t left_ttl_s = 60;
 
 Result<bool> Restorer::table_merges() {
     if (merges_) return *merges_;
-    // Probe the table with an invalid CRDT operation, which every table rejects. The error message contains "the key
-    // holds" only if the table is a CRDT table.
+    // Probe the table with an invalid CRDT operation, which every table rejects, but for different reasons.
     thrift::PutRequest request;
     request.__set_table(habits_.table);
     request.__set_key("-");
@@ -30,8 +29,8 @@ Result<bool> Restorer::table_merges() {
     const auto is_busy = [](const Fault& fault) { return is_transient(fault.refusal.error_code); };
     const auto answer = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::put, request, retrying(is_busy));
     const Failure why = answer ? failed("the node accepted an operation that it must refuse") : answer.failure();
-    if (why.sentence.find("the key holds ") != std::string::npos) return merges_.emplace(true);
-    if (why.error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) return merges_.emplace(false);
+    if (why.error_code == client::api.ERROR_INVALID_REQUEST)
+        return merges_.emplace(why.reason != client::api.REASON_NOT_CRDT_TABLE);
     return why;
 }
 
@@ -84,7 +83,8 @@ void Restorer::send(thrift::AshlarClient& client, const std::string& key, const 
         request.__set_options(options);
         return client.send_get(request);
     }
-    options.__set_request_id(course.request_id);
+    set_copy_id(options, course.attempt.request_id);
+    if (course.attempt.is_repeated) options.__set_repeated(true);
     if (course.at == At::clear) {
         thrift::RemoveRequest request;
         request.__set_table(habits_.table);
@@ -150,8 +150,15 @@ Result<std::vector<Restorer::Reply>> Restorer::ask(const Batch& batch, const std
 
 bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
     const std::int32_t error_code = reply.refusal.error_code;
-    if (should_resend(error_code, reply.refusal.may_have_landed)) {
-        course.why = reply.refusal.detail;
+    const Fault fault(reply.refusal);
+    course.why = reply.refusal.detail;
+    if (fault.is_transient()) {
+        course.attempt.is_repeated = course.attempt.is_repeated || fault.may_have_landed();
+        return false;
+    }
+    if (needs_new_id(fault) && ++course.restarts < Backoff().attempts) {
+        begin_again(course);
+        course.attempt = {};
         return false;
     }
     // A serial table cannot hold siblings, so it rejects the record's second value with a conflict. Send that value
@@ -160,21 +167,21 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
                                                             course.at == At::write && course.written > 0 &&
                                                             !earlier.empty() && course.context != earlier.back()) {
         course.context = earlier.back();
-        course.request_id = new_copy_id();
+        course.attempt = {};
         return true;
     }
     if (error_code != 0) {
         course.at = At::end;
         const std::string example =
             preview(batch.records[course.index].key, example_bytes) + ": " + reply.refusal.detail;
-        if (error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) {
+        if (error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST && !needs_new_id(fault)) {
             batch.tally.refuse("refused by the node", example);
         } else {
-            batch.tally.fail(std::string(error_name(error_code)), example);
+            batch.tally.fail(error_name(error_code), example);
         }
         return true;
     }
-    course.request_id = new_copy_id();
+    course.attempt = {};
     const bool there = course.at == At::look && habits_.fills_gaps && reply.found;
     if (course.at == At::write || there) {
         if (course.at == At::write && !course.writes[course.written].operation)
@@ -193,6 +200,7 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
 }
 
 void Restorer::begin_again(Course& course) const {
+    course.attempt.is_repeated = true;
     if (!habits_.fills_gaps) {
         // Start again from a read. Some writes may have been applied, and a repeat would increment a counter twice.
         course.at = At::look;
@@ -235,7 +243,7 @@ Result<Done> Restorer::store(Batch& batch) {
         std::int64_t not_before_ms = 0;
         for (std::size_t i = 0; i < open.size(); ++i) {
             const thrift::StoreError& refusal = (*replies)[i].refusal;
-            if (is_lasting(refusal.error_code) && !is_transient(refusal.error_code)) return refused(refusal);
+            if (is_lasting(refusal.error_code) && !is_transient(refusal.error_code)) return failure_of(Fault(refusal));
             if (refusal.__isset.retry_after_ms)
                 not_before_ms = std::max<std::int64_t>(not_before_ms, refusal.retry_after_ms);
             any = handle_reply(batch, *open[i], (*replies)[i]) || any;

@@ -39,6 +39,11 @@ private:
     /// one by one. `leave` writes a placeholder value before `clear`, because removing a key that never existed would
     /// not return the causal context that the writes need.
     enum class At { look, leave, clear, write, end };
+    /// The identity of a record's next write.
+    struct Attempt {
+        std::string request_id = new_copy_id();
+        bool is_repeated = false;  ///< An attempt with this ID may have been applied.
+    };
     /// The progress of one record.
     struct Course {
         std::size_t index = 0;
@@ -49,7 +54,8 @@ private:
         bool replaces = false;  ///< With Habits::fills_gaps, the key has older values that must be replaced.
         /// The causal context of the key's existing value or, once that is removed, of the removal.
         std::string context;
-        std::string request_id = new_copy_id();
+        Attempt attempt;
+        int restarts = 0;  ///< How often a write has needed a new ID.
         std::string why;
     };
     struct Reply {
@@ -66,7 +72,7 @@ private:
     Result<std::vector<Reply>> ask(const Batch& batch, const std::vector<Course*>& courses);
     void send(thrift::AshlarClient& client, const std::string& key, const Course& course) const;
     static Reply receive(thrift::AshlarClient& client, At at);
-    /// Resets a record after the connection was lost while its request was unanswered.
+    /// Resets a record whose last request may or may not have been applied.
     void begin_again(Course& course) const;
     /// Handles a reply. Returns whether the record made progress.
     bool handle_reply(Batch& batch, Course& course, const Reply& reply);

@@ -1,7 +1,5 @@
 #include "import/target.h"
 
-#include "ashlar/version.h"
-#include "ashlar_constants.h"
 #include "connection/session.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
@@ -14,10 +12,7 @@ namespace json = boost::json;
 }  // namespace
 
 Result<Done> Target::look() {
-    thrift::HelloRequest request;
-    request.__set_client("ashlar " ASHLAR_VERSION);
-    request.__set_api_version(thrift::g_ashlar_constants.API_VERSION);
-    auto hello = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello, request);
+    auto hello = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
     if (!hello) return hello.failure();
     hello_ = *hello;
     place_.cluster = hello_.cluster;

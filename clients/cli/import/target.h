@@ -21,6 +21,7 @@ public:
     Result<Done> prepare(const std::string& settings);
 
     std::size_t entry_bytes_max() const { return static_cast<std::size_t>(std::max(0, hello_.entry_bytes_max)); }
+    std::size_t merged_bytes_max() const { return static_cast<std::size_t>(std::max(0, hello_.merged_bytes_max)); }
     std::size_t batch_max() const { return static_cast<std::size_t>(std::max(0, hello_.batch_max)); }
     /// Whether the table is a CRDT table. Returns nothing if its settings are unknown.
     std::optional<bool> merges() const;

@@ -22,8 +22,6 @@ Result<std::string> ask_ashlard(const MachineFiles& files, unsigned node, const 
     if (printed.exit != 2)
         return failed("cannot run " + files.ashlard + ": " + printed.error +
                       ". Install ashlar-server, or specify the path of ashlard with --ashlard");
-    if (printed.error.find("'--node'") != std::string::npos)
-        return failed(files.ashlard + " is too old to run several nodes on one machine: upgrade it first");
     return failed((node == 0 ? "ashlard rejected the configuration: "
                              : "ashlard rejected the configuration of node " + number + ": ") +
                   printed.error);

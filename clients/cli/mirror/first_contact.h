@@ -23,7 +23,7 @@ bool has_live_node(const client::Channel& usual, Greeting<Client, Answer, Reques
         try {
             channel.ask(Repeat::never, [greeting](const std::shared_ptr<client::Wire>& wire) {
                 Answer answer;
-                (Client(wire).*greeting)(answer, {});
+                (Client(wire).*greeting)(answer, default_request<Request>());
                 return true;
             });
             return true;
@@ -45,7 +45,7 @@ Result<Done> make_contact(Link& link, Side side, Connection<Client>& connection,
         return false;
     };
     const auto attempt = [&]() -> Result<Done> {
-        const auto answer = connection.ask(Repeat::elsewhere, greeting, {}, note_fault);
+        const auto answer = connection.ask(Repeat::elsewhere, greeting, default_request<Request>(), note_fault);
         return answer || !may_pass(answer.failure()) ? Result<Done>(Done{}) : answer.failure();
     };
     auto first = attempt();

@@ -17,22 +17,24 @@ bool may_pass(const Failure& failure) {
 }
 
 Failure at_side(Side side, Failure why) {
-    if (!why.sentence.starts_with("at the "))
+    if (!std::exchange(why.names_cluster, true))
         why.sentence.insert(0, side == Side::source ? "at the source: " : "at the target: ");
     return why;
 }
 
 Failure needs_operator(std::string why) {
-    Failure out = failed(std::move(why));
+    Failure out = failed(std::move(why), "needs_operator");
     out.exit = Exit::conflict;
     return out;
 }
 
 Failure promoted_target(const std::string& table) {
-    return needs_operator("at the target: table " + escape(table) +
-                          " was promoted in a failover, so no mirror may write to it. Disable this mirror. To make the "
-                          "table a copy again, run `ashlar table demote " +
-                          escape(table) + "` at the target");
+    return at_side(
+        Side::target,
+        needs_operator("table " + escape(table) +
+                       " was promoted in a failover, so no mirror may write to it. Disable this mirror. To make the "
+                       "table a copy again, run `ashlar table demote " +
+                       escape(table) + "` at the target"));
 }
 
 std::int64_t microseconds_between(Time earlier, Time later) {

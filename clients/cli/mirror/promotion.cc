@@ -4,9 +4,26 @@
 #include "kit/copy_id.h"
 
 namespace ashlar::cli::mirror {
+namespace {
+
+constexpr std::string_view note_prefix = "promoted:";
+
+struct PromotionNote {
+    std::string promoted;  ///< The ID of the table that was promoted.
+    std::string source;    ///< The ID of the table that it had been a copy of.
+    std::optional<Fork> fork;
+};
+
+/// Returns nothing for the record of a mirror. No other function tells the two apart.
+std::optional<PromotionNote> as_promotion_note(const Record& record) {
+    if (!record.target.starts_with(note_prefix)) return std::nullopt;
+    return PromotionNote{record.target.substr(note_prefix.size()), record.source, record.fork};
+}
+
+}  // namespace
 
 std::string note_name(const std::string& table_id) {
-    return "promoted:" + table_id;
+    return std::string(note_prefix) + table_id;
 }
 
 Record promotion_note(std::vector<Record> records, const TableState& target) {
@@ -34,18 +51,21 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
 bool is_failback(const std::vector<Record>& source_records, const Record& own) {
     return std::ranges::any_of(source_records, [&own](const Record& one) {
         // Also accept an ordinary mirror record, which stays behind if the promotion failed to store its note.
-        if (one.target != note_name(own.source) && one.target != own.source) return false;
+        const auto note = as_promotion_note(one);
+        if ((note ? note->promoted : one.target) != own.source) return false;
         return one.source == own.target || std::ranges::find(one.upstream, own.target) != one.upstream.end();
     });
 }
 
 std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own) {
     std::optional<Fork> out;
-    for (const Record& note : records) {
-        const bool is_forward = note.target == note_name(own.target) && note.source == own.source;
-        const bool is_reverse = note.target == note_name(own.source) && note.source == own.target;
-        if (!note.fork || (!is_forward && !is_reverse)) continue;
-        Fork fork = *note.fork;
+    for (const Record& record : records) {
+        const auto note = as_promotion_note(record);
+        if (!note || !note->fork) continue;
+        const bool is_forward = note->promoted == own.target && note->source == own.source;
+        const bool is_reverse = note->promoted == own.source && note->source == own.target;
+        if (!is_forward && !is_reverse) continue;
+        Fork fork = *note->fork;
         if (is_reverse) std::swap(fork.source_us, fork.target_us);
         fork.is_lossless = fork.is_lossless && is_reverse;
         if (!out || fork.source_us + fork.target_us > out->source_us + out->target_us) out = fork;

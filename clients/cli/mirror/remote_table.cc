@@ -129,7 +129,7 @@ Result<Reading> RemoteTable::read(std::span<const std::string> keys) {
             thrift::MultiGetItem& item = answer->items[i];
             if (item.status != client::api.STATUS_OK) {
                 again.push_back(open[i]);
-                const Failure why = failure_of_item(item);
+                const Failure why = failure_of(fault_of_item(item));
                 if (!may_pass(why) || again.size() == open.size()) return why;
                 continue;
             }
@@ -178,7 +178,9 @@ WriteRules RemoteTable::write_rules(const std::optional<Fence>& fence, const std
 
 Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::optional<Fence>& fence,
                                     const std::string& request_id) {
-    return write_entries(session, write_rules(fence, request_id), entries);
+    WriteRules rules = write_rules(fence, request_id);
+    if (std::exchange(last_request_id_, request_id) == request_id) rules.options.__set_repeated(true);
+    return write_entries(session, rules, entries);
 }
 
 Result<Outcomes> RemoteTable::mark_as_copies(std::span<const Entry> entries, const std::optional<Fence>& fence,

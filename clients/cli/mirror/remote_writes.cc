@@ -73,10 +73,18 @@ Result<std::vector<KeyWrite>> writes_of(const WriteRules& rules, const Entry& en
 thrift::RequestOptions options_of_write(const WriteRules& rules, const std::string& key, std::size_t number) {
     thrift::RequestOptions out = rules.options;
     out.__set_request_id(rules.request_id);
-    if (rules.is_serial) return out;
+    if (rules.is_serial) {
+        import::set_copy_id(out, rules.request_id);
+        return out;
+    }
     std::uint64_t mark = kit::hash64(key) + number;
     for (std::size_t i = 8; i < out.request_id.size(); ++i, mark >>= 8) out.request_id[i] ^= static_cast<char>(mark);
     return out;
+}
+
+/// Whether a plain value is too large for an ordinary write, because it was merged from siblings.
+bool is_merged(const WriteRules& rules, const std::string& key, const KeyWrite& write) {
+    return write.kind != KeyWrite::Kind::operation && key.size() + write.value.size() > rules.entry_bytes_max;
 }
 
 void send_write(thrift::AshlarClient& client, const WriteRules& rules, const KeyWrites& one) {
@@ -85,6 +93,7 @@ void send_write(thrift::AshlarClient& client, const WriteRules& rules, const Key
         request.__set_table(rules.table);
         request.__set_key(one.key);
         request.__set_options(options_of_write(rules, one.key, one.next));
+        if (is_merged(rules, one.key, write)) request.options.__set_merged_value(true);
     };
     if (write.kind == KeyWrite::Kind::remove) {
         thrift::RemoveRequest request;
@@ -114,17 +123,18 @@ void send_write(thrift::AshlarClient& client, const WriteRules& rules, const Key
     }
 }
 
-/// Returns the outcome of a write that has failed. If a serial key cannot tell whether it has applied the write, the
+/// Returns the outcome of a write that has failed. If the nodes cannot tell whether they have applied the write, the
 /// key must be read again. The rejection of a mark by a read-only table or a node before 0.15.0 is ignored, because the
 /// key already has the right value.
-Result<Done> outcome_of_failure(const WriteRules& rules, const KeyWrites& one, Failure why, bool may_have_landed) {
-    if (!rules.is_serial || why.error_code != client::api.ERROR_INVALID_REQUEST) return why;
-    if (one.writes[one.next].kind == KeyWrite::Kind::mark) return Done{};
-    if (may_have_landed) why.error_code = client::api.ERROR_CONFLICT;
+Result<Done> outcome_of_failure(const KeyWrites& one, const Fault& fault) {
+    Failure why = failure_of(fault);
+    if (one.writes[one.next].kind == KeyWrite::Kind::mark && why.error_code == client::api.ERROR_INVALID_REQUEST)
+        return Done{};
+    if (import::needs_new_id(fault)) why.error_code = client::api.ERROR_CONFLICT;
     return why;
 }
 
-Result<Done> receive_write(thrift::AshlarClient& client, const WriteRules& rules, KeyWrites& one) try {
+Result<Done> receive_write(thrift::AshlarClient& client, KeyWrites& one) try {
     const KeyWrite::Kind kind = one.writes[one.next].kind;
     if (kind == KeyWrite::Kind::remove) {
         thrift::RemoveResponse answer;
@@ -145,7 +155,7 @@ Result<Done> receive_write(thrift::AshlarClient& client, const WriteRules& rules
     }
     return Done{};
 } catch (const thrift::StoreError& refusal) {
-    return outcome_of_failure(rules, one, refused(refusal), refusal.may_have_landed);
+    return outcome_of_failure(one, Fault(refusal));
 }
 
 Result<Done> send_one_by_one(Session& session, const WriteRules& rules, std::vector<KeyWrites> open, Outcomes& out) {
@@ -156,7 +166,7 @@ Result<Done> send_one_by_one(Session& session, const WriteRules& rules, std::vec
         const std::span some = std::span(open).first(std::min(open.size(), writes_in_flight));
         const auto replies = session.data.ask(Repeat::never, [&](thrift::AshlarClient& client) {
             for (const KeyWrites& one : some) send_write(client, rules, one);
-            for (KeyWrites& one : some) out[one.place] = receive_write(client, rules, one);
+            for (KeyWrites& one : some) out[one.place] = receive_write(client, one);
             return Replies{};
         });
         if (!replies) return replies.failure();
@@ -183,7 +193,7 @@ Result<Done> send_as_batch(Session& session, const WriteRules& rules, std::vecto
     if (answer->items.size() != puts.size()) return failed("the node did not answer for every key of a batch");
     for (std::size_t i = 0; i < puts.size(); ++i)
         if (const thrift::MultiPutItem& item = answer->items[i]; item.status != client::api.STATUS_OK)
-            out[puts[i].place] = outcome_of_failure(rules, puts[i], failure_of_item(item), item.may_have_landed);
+            out[puts[i].place] = outcome_of_failure(puts[i], fault_of_item(item));
     return Done{};
 }
 
@@ -198,7 +208,9 @@ Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::s
             out[i] = writes.failure();
             continue;
         }
-        const bool is_one_put = writes->size() == 1 && writes->front().kind == KeyWrite::Kind::put;
+        // A batch has room only for values of the ordinary size.
+        const bool is_one_put = writes->size() == 1 && writes->front().kind == KeyWrite::Kind::put &&
+                                !is_merged(rules, entries[i].key, writes->front());
         (is_one_put ? puts : others).push_back({i, entries[i].key, entries[i].context, std::move(*writes)});
     }
     // Send the plain puts last, because the other writes include removals, which may make room for them.

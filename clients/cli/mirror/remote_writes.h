@@ -21,16 +21,6 @@ struct WriteRules {
     bool is_conditional = false;  ///< A value is stored only if the key still has the entry's context.
 };
 
-/// Returns the failure of one item of a multi_get or a multi_put.
-template <class Item>
-Failure failure_of_item(const Item& item) {
-    thrift::StoreError error;
-    error.error_code = item.error_code;
-    error.detail = item.detail;
-    if (item.__isset.retry_after_ms) error.__set_retry_after_ms(item.retry_after_ms);
-    return refused(error);
-}
-
 /// Writes the entries. In a serial table, an entry with an empty context is stored only if its key does not exist.
 Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries);
 /// Sends a `settle` for each entry's key. With the ID of a copy (kit/copy_id.h), that marks the key as a copy.

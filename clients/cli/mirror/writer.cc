@@ -53,15 +53,15 @@ Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vect
         for (std::size_t i = 0; i < entries.size(); ++i) {
             if ((*outcomes)[i]) continue;
             const Failure why = about_key(entries[i], (*outcomes)[i].failure());
-            // The value may have expired in transit. The next read of the target shows whether it has.
-            const bool may_have_expired = why.error_code == client::api.ERROR_INVALID_REQUEST && has_expiry(entries[i]);
+            // If the value has expired in transit, the next read of the target shows what is left to do.
+            const bool has_expired = why.reason == client::api.REASON_ALREADY_EXPIRED;
             if (why.error_code == client::api.ERROR_NO_SPACE) {
                 no_space = why;
             } else if (may_pass(why)) {
                 result = (*outcomes)[i];
                 open.push_back(std::move(entries[i]));
                 open_places.push_back(places[i]);
-            } else if (why.error_code == client::api.ERROR_CONFLICT || may_have_expired) {
+            } else if (why.error_code == client::api.ERROR_CONFLICT || has_expired) {
                 out[places[i]] = why;
             } else {
                 return why;

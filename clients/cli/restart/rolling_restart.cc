@@ -69,7 +69,7 @@ public:
         const auto before = wait_until_safe(admin_, request, deadline(), on_progress_);
         if (interrupted() != 0) return interruption();
         if (!before) return before.failure();
-        if (!before->reasons.empty()) return failed(unsafe_text(step.name, *before));
+        if (!before->reasons.empty()) return unsafe_to_stop(step.name, *before);
         on_progress_("restarting " + step.name);
         if (auto ran = run_command(step); !ran) return ran;
         const auto back = wait_until_back(step, before->members);
@@ -91,10 +91,10 @@ private:
         if (interrupted() != 0) return interruption();
         if (!checked) return checked.failure();
         if (!checked->reasons.empty()) {
-            const bool may_differ = !down_before_.empty() && !checked->lasting;
-            return failed(
-                unsafe_text(step.name, *checked) +
-                (may_differ ? "\nA real run would first restart " + down_before_ + ", and then check again." : ""));
+            Failure why = unsafe_to_stop(step.name, *checked);
+            if (!down_before_.empty() && !checked->lasting)
+                why.sentence += "\nA real run would first restart " + down_before_ + ", and then check again.";
+            return why;
         }
         const bool has_down_node = std::ranges::any_of(step.nodes, is_down);
         if (has_down_node && down_before_.empty()) down_before_ = step.name;

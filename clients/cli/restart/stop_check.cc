@@ -79,24 +79,31 @@ Result<thrift::CheckStopResponse> wait_for_passing_reasons(const Route& admin, c
 }
 
 bool is_down(const thrift::CheckedMember& member) {
-    return member.trouble == "is down";
+    return member.__isset.down ? member.down : reason_of_older_node(0, member.trouble) == "down";
 }
 
-std::string unsafe_text(const std::string& who, const thrift::CheckStopResponse& checked) {
+const char* verdict_of(const thrift::CheckStopResponse& checked) {
+    if (checked.reasons.empty()) return "safe";
+    return checked.lasting && first_passing_reason(checked).empty() ? "never" : "wait";
+}
+
+bool is_only_in_memory(const thrift::CheckStopResponse& checked) {
+    const auto says_so = [](const std::string& text) { return reason_of_older_node(0, text) == "only_in_memory"; };
+    return checked.__isset.only_in_memory ? checked.only_in_memory : std::ranges::any_of(checked.reasons, says_so);
+}
+
+Failure unsafe_to_stop(const std::string& who, const thrift::CheckStopResponse& checked) {
     std::string out = "it is not safe to stop " + who + ":";
     for (const std::string& reason : checked.reasons) out += "\n  " + reason;
     std::vector<std::string> down;
-    for (const thrift::CheckedMember& member : checked.members) {
-        const auto names_it = [&](const std::string& reason) {
-            return reason.find(member.name + " " + member.trouble) != std::string::npos;
-        };
-        if (is_down(member) && std::ranges::any_of(checked.reasons, names_it)) down.push_back(member.name);
-    }
+    for (const thrift::CheckedMember& member : checked.members)
+        if (is_down(member) && std::ranges::count(checked.missed_members, member.name) != 0)
+            down.push_back(member.name);
     if (!down.empty()) out += "\nStart or replace " + kit::joined(down) + " first.";
     if (checked.lasting)
         out += std::string(checked.passing_reasons.empty() ? "\nWaiting" : "\nWaiting alone") +
                " will not help. Stop fewer nodes, add replicas, or accept the outage with --ignore-table TABLE.";
-    return out;
+    return failed(out, "unsafe_to_stop");
 }
 
 }  // namespace ashlar::cli::restart

@@ -37,7 +37,13 @@ Result<thrift::CheckStopResponse> wait_for_passing_reasons(const Route& admin, c
 
 bool is_down(const thrift::CheckedMember& member);
 
-/// Explains an unsafe result in several lines. `who` names the nodes.
-std::string unsafe_text(const std::string& who, const thrift::CheckStopResponse& checked);
+/// Returns "safe", "wait" if some reason against the stop may clear by itself, or "never" if none will.
+const char* verdict_of(const thrift::CheckStopResponse& checked);
+/// Whether a node to be stopped may have the last copy of data that it holds only in memory.
+bool is_only_in_memory(const thrift::CheckStopResponse& checked);
+
+/// Explains an unsafe result in several lines. `who` names the nodes. Charts before 0.16.0 look for "it is not safe to
+/// stop" and "Waiting will not help" in the text, so those phrases must stay.
+Failure unsafe_to_stop(const std::string& who, const thrift::CheckStopResponse& checked);
 
 }  // namespace ashlar::cli::restart

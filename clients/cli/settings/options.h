@@ -36,9 +36,12 @@ void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets 
     verb.check([&](const Common&) -> std::optional<Failure> {
         Owner trial;
         for (const auto& [name, text] : typed) {
-            // The error begins with the setting's stored name, which is replaced here by the name of its option.
-            if (const auto good = kit::apply_texts(rows, {{name, text}}, trial); !good)
-                return misused(option_of_setting(name) + good.error().detail.substr(name.size()));
+            // The setting is checked under the name of its option, which the error then uses.
+            const std::string option = option_of_setting(name);
+            kit::Setting<Owner> renamed[] = {*kit::setting_named(rows, name)};
+            renamed[0].name = option;
+            if (const auto good = kit::apply_texts(renamed, {{option, text}}, trial); !good)
+                return misused(good.error().detail);
         }
         return std::nullopt;
     });

@@ -27,10 +27,11 @@ public:
             throw with_keys(error);
         } catch (const Error& error) {
             if (is_in_doubt_)
-                throw with_keys(OutcomeUnknown(
-                    std::string("some writes may or may not have been applied: ") + error.what(), error.code));
+                throw with_keys(
+                    OutcomeUnknown(std::string("some writes may or may not have been applied: ") + error.what(),
+                                   error.code, error.reason));
             if (const auto* rejected = dynamic_cast<const Rejected*>(&error)) throw with_keys(*rejected);
-            throw with_keys(Unavailable(error.what(), error.code));
+            throw with_keys(Unavailable(error.what(), error.code, error.reason));
         }
     }
 
@@ -51,7 +52,7 @@ public:
                     call_.restart();
                     continue;
                 }
-                const Fault fault(error_of(answer.items[i]));
+                const Fault fault = fault_of_item(answer.items[i]);
                 const bool has_landed = resend != Resend::always && fault.may_have_landed();
                 if (fault.is_transient() && (!has_landed || retries.may_resend())) {
                     again.push_back(open[i]);
@@ -61,6 +62,7 @@ public:
                 } else {
                     is_in_doubt_ = is_in_doubt_ || has_landed || retries.doubt;
                     failure_ = fault;
+                    reasons_[keys_[open[i]]] = fault.refusal.reason;
                 }
             }
             open = std::move(again);
@@ -99,21 +101,12 @@ private:
         return out;
     }
 
-    template <class Item>
-    static thrift::StoreError error_of(const Item& item) {
-        thrift::StoreError out;
-        out.error_code = item.error_code;
-        out.detail = item.detail;
-        out.retry_safe = item.retry_safe;
-        out.retry_after_ms = item.retry_after_ms;
-        if constexpr (requires { item.may_have_landed; }) out.may_have_landed = item.may_have_landed;
-        return out;
-    }
-
     template <class Kind>
     Kind with_keys(Kind error) const {
         for (std::size_t i = 0; i < keys_.size(); ++i)
             if (!is_done_[i]) error.failed_keys.push_back(keys_[i]);
+        error.reasons = reasons_;
+        for (const std::string& key : error.failed_keys) error.reasons.try_emplace(key, error.reason);
         if constexpr (requires { error.key; }) error.key.clear();
         return error;
     }
@@ -121,6 +114,7 @@ private:
     Call& call_;
     const std::vector<std::string>& keys_;
     std::vector<bool> is_done_;
+    std::map<std::string, std::string> reasons_;  ///< For each key that failed permanently.
     std::optional<Fault> failure_;  ///< The fault of the last item that failed permanently.
     bool is_in_doubt_ = false;      ///< An item that failed permanently may have been written.
 };
@@ -214,6 +208,8 @@ std::size_t Table::remove_many(const std::vector<std::string>& keys) const {
             // Only an invalid request concerns this key alone. After any other error, the rest would fail too.
             const bool is_local = error.code == api.ERROR_INVALID_REQUEST && dynamic_cast<Rejected*>(&error) != nullptr;
             error.failed_keys.insert(error.failed_keys.end(), key, is_local ? key + 1 : keys.end());
+            error.reasons = std::move(invalid.reasons);
+            for (auto one = key; one != (is_local ? key + 1 : keys.end()); ++one) error.reasons[*one] = error.reason;
             if (!is_local) throw;
             static_cast<Error&>(invalid) = std::move(error);
         }

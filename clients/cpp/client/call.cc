@@ -136,7 +136,8 @@ bool Call::go_on(const Fault& fault, Retries& retries) {
 
 void Call::raise(const Fault& fault, bool may_have_landed, const std::string& request_id) const {
     if (!may_have_landed) raise_unapplied(fault);
-    OutcomeUnknown unknown("the write may or may not have been applied: " + message_of(fault), code_of(fault));
+    OutcomeUnknown unknown("the write may or may not have been applied: " + message_of(fault), code_of(fault),
+                           fault.refusal.reason);
     unknown.key = key_;
     unknown.request_id = request_id;
     throw unknown;
@@ -144,8 +145,9 @@ void Call::raise(const Fault& fault, bool may_have_landed, const std::string& re
 
 void raise_unapplied(const Fault& fault) {
     const int code = code_of(fault);
-    if (code == 0 || is_transient(code) || is_disk_error(code)) throw Unavailable(message_of(fault), code);
-    throw Rejected(message_of(fault), code);
+    if (code == 0 || is_transient(code) || is_disk_error(code))
+        throw Unavailable(message_of(fault), code, fault.refusal.reason);
+    throw Rejected(message_of(fault), code, fault.refusal.reason);
 }
 
 Entry Call::read(const std::string& key, bool without_values, Ttl touch) {

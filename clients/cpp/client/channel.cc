@@ -5,6 +5,7 @@
 
 #include <thrift/TApplicationException.h>
 
+#include "ashlar/version.h"
 #include "client/addresses.h"
 
 namespace ashlar::client {
@@ -36,12 +37,14 @@ bool may_be_served_elsewhere(const thrift::StoreError& error) {
            (error.error_code == api.ERROR_UNAVAILABLE || error.error_code == api.ERROR_CLOSED);
 }
 
-/// Whether the node refused the connection's certificate. Only the text tells this from a missing permission.
-bool is_revocation(const thrift::StoreError& error) {
-    return error.error_code == api.ERROR_NOT_AUTHORIZED && error.detail.find(" been revoked") != std::string::npos;
-}
-
 }  // namespace
+
+thrift::HelloRequest hello_of(const std::string& program) {
+    thrift::HelloRequest out;
+    out.__set_client(program + " " ASHLAR_VERSION);
+    out.__set_api_version(api.API_VERSION);
+    return out;
+}
 
 void Channel::ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on) {
     while (true) {
@@ -74,7 +77,7 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
         if (!fault || is_in_step) wire_ = std::move(wire);
         if (!fault) return;
         // A new connection presents the certificate that is in the files now, which may have been renewed.
-        if (is_reused && repeat != Repeat::answer && is_revocation(fault->refusal)) {
+        if (is_reused && repeat != Repeat::answer && fault->refusal.reason == api.REASON_REVOKED) {
             close();
             return try_nodes(repeat, attempt);
         }
@@ -118,6 +121,7 @@ bool Channel::open_wire() {
     Socket::Timeout limit = timeout;
     if (has_others) limit.connect_ms = std::min(limit.connect_ms, hasty_connect_ms);
     wire_ = std::make_shared<Wire>(where(), keys, greets ? limit.for_connecting() : limit);
+    if (!greets && hello) wire_->pipeline_hello(*hello);
     return !greets || greet(wire_);
 }
 

@@ -10,6 +10,9 @@
 
 namespace ashlar::client {
 
+/// Returns the `hello` of this program. The API version in it promises the node that every retry is marked.
+thrift::HelloRequest hello_of(const std::string& program);
+
 /// Says after which failures a call is sent to the next node. Failing to connect always leads to the next node.
 enum class Repeat : std::uint8_t {
     never,      ///< Only if the node refused the request without applying it.
@@ -50,6 +53,8 @@ public:
     /// returns false if the node has not joined a cluster; such a node is used only as a last resort.
     std::function<bool(const std::shared_ptr<Wire>&)> greet;
     bool greets_only_node = true;  ///< Whether `greet` is called even if there is only one node.
+    /// If `greet` is not called, this is sent together with the first call on a connection.
+    std::optional<thrift::HelloRequest> hello;
     /// If `greet` is set, `connect_ms` also limits the TLS handshake and the call of `greet`.
     Socket::Timeout timeout;
     /// A shorter connect timeout, which applies instead of `timeout.connect_ms` if there is another node to fail over

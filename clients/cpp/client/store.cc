@@ -6,6 +6,8 @@
 namespace ashlar::client {
 namespace {
 
+constexpr const char* library_name = "ashlar-cpp";
+
 std::string or_environment(const std::string& given, const char* variable, const char* otherwise) {
     const char* found = given.empty() ? std::getenv(variable) : given.c_str();
     return found != nullptr && *found != '\0' ? found : otherwise;
@@ -30,7 +32,7 @@ Store::Store(const std::string& nodes, const StoreOptions& options) : pool_(std:
         channel.keys = or_rejected(TlsKeys::read(path, options.tls.empty() ? "ASHLAR_TLS_DIR" : "StoreOptions::tls"));
     channel.greet = [&pool = *pool_](const std::shared_ptr<Wire>& wire) {
         thrift::HelloResponse hello;
-        thrift::AshlarClient(wire).hello(hello, {});
+        thrift::AshlarClient(wire).hello(hello, hello_of(library_name));
         pool.frame_bytes_max = hello.__isset.frame_bytes_max ? hello.frame_bytes_max : 1 << 20;
         pool.batch_max = hello.batch_max;
         return hello.epoch != 0;
@@ -52,7 +54,7 @@ void Store::ping(std::chrono::milliseconds timeout) const {
     Retries retries{unused, Resend::always};
     Call(table("", {.timeout = timeout})).run(retries, [](thrift::AshlarClient& client) {
         thrift::HelloResponse hello;
-        client.hello(hello, {});
+        client.hello(hello, hello_of(library_name));
         return hello.status;
     });
 }

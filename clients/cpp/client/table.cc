@@ -41,8 +41,8 @@ Response send_entry(Call& call, void (Client::*method)(Response&, const Request&
         try {
             return call.send(method, request, Resend::unless_latest_wins);
         } catch (const Rejected& error) {
-            // The expiry time may have passed by the node's clock, so resend with only the relative TTL.
-            if (error.code != api.ERROR_INVALID_REQUEST) throw;
+            // The expiry time has passed by the node's clock, so resend with only the relative TTL.
+            if (error.reason != api.REASON_ALREADY_EXPIRED) throw;
             request.__isset.expires_us = false;
         }
     }
@@ -258,6 +258,7 @@ IncrementResult Table::try_increment(const std::string& key, std::int64_t amount
     if (options.min) request.__set_min(*options.min);
     if (options.max) request.__set_max(*options.max);
     if (options.ttl) request.__set_ttl_s(options.ttl->count());
+    if (options.ttl) request.__set_adds_ttl(true);
     const auto answer = call.send(&Client::increment, request, Resend::if_serial);
     IncrementResult out{answer.outcome == api.INCREMENT_APPLIED, answer.value, {}};
     if (answer.__isset.expires_in_ms) out.expires_in = std::chrono::milliseconds(answer.expires_in_ms);

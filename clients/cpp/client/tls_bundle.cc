@@ -86,12 +86,8 @@ Result<host::Credentials> read_bundle(std::string_view text) {
     if (parts->keys.size() > 1) return bad_bundle("it contains more than one private key");
     if (parts->certificates.empty()) return bad_bundle("it contains no certificate");
     auto out = host::Credentials::read({parts->keys.front(), parts->certificates, parts->certificates});
-    if (!out) {
-        // Use a fixed message, because the original one may quote part of the secret bundle.
-        return bad_bundle(out.error().detail.starts_with("the private key does not match")
-                              ? "none of its certificates belongs to its private key"
-                              : "its private key or one of its certificates is damaged");
-    }
+    // Use a fixed message, because the original one may quote part of the secret bundle.
+    if (!out) return bad_bundle("none of its certificates belongs to its private key, or a part of it is damaged");
     const auto is_own = [&](const host::CertificateHandle& one) { return X509_cmp(one.get(), out->own.get()) == 0; };
     out->trusted.erase(std::ranges::find_if(out->trusted, is_own));
     if (out->trusted.empty()) return bad_bundle("it contains no CA certificate");

@@ -403,7 +403,10 @@ json::value run(const json::object& command) {
 json::object error_reply(const char* name, const Error& error) {
     json::array failed;
     std::ranges::transform(error.failed_keys, std::back_inserter(failed), text_of);
-    return {{"error", name}, {"detail", text_of(error.what())}, {"code", error.code}, {"failed", failed}};
+    json::object reasons;
+    for (const auto& [key, reason] : error.reasons) reasons[text_of(key).as_string()] = reason;
+    return {{"error", name},    {"detail", text_of(error.what())}, {"code", error.code},
+            {"failed", failed}, {"reason", error.reason},          {"reasons", reasons}};
 }
 
 json::object reply_to(const json::object& command) {

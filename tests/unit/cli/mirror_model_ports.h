@@ -9,8 +9,8 @@
 
 namespace ashlar::cli::mirror::model {
 
-inline Failure refusal_with(std::int32_t error_code) {
-    Failure out = failed("error " + std::to_string(error_code));
+inline Failure refusal_with(std::int32_t error_code, std::string reason = {}) {
+    Failure out = failed("error " + std::to_string(error_code), std::move(reason));
     out.error_code = error_code;
     return out;
 }
@@ -226,7 +226,7 @@ private:
             cell.expires_us = version.expires_us;
         }
         if (cell.expires_us != 0 && cell.expires_us <= clock_us())
-            return refusal_with(client::api.ERROR_INVALID_REQUEST);
+            return refusal_with(client::api.ERROR_INVALID_REQUEST, client::api.REASON_ALREADY_EXPIRED);
         if (!fence) {
             ++world_.events["copied back"];
             world_.write_at_source(entry.key, cell.value, cell.expires_us);
