@@ -348,6 +348,15 @@ class Pods(unittest.TestCase):
         self.grow()
         self.assertEqual(self.ok(0, "ashlar", "get", "key"), "value")
 
+    def test_a_pod_with_an_empty_volume_adopts_the_replicator_and_the_rack_of_the_member_that_it_replaces(self):
+        self.install()
+        daemons = self.start()
+        daemons[2].kill()
+        shutil.rmtree(self.workspace.file("ashlar-2.data"))
+        self.install(extraEnv=[{"name": "ASHLAR_REPLICATOR_USE", "value": "datacentre_aware"}, {"name": "ASHLAR_NODE_RACK", "value": "other"}])
+        daemon = self.restart(2, self.launch(2), "the cluster uses the replicator simple")
+        self.restart(2, daemon, "the node that this one replaces is in the rack rack1")
+
     def test_a_token_that_is_created_in_a_pod_works_on_the_api_port(self):
         self.install(replicas=1, **API)
         self.start()

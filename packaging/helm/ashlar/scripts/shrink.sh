@@ -34,11 +34,11 @@ refuse() {
 # can be rolled back.
 no_surplus_pod_has_data() {
     # The cluster cannot form without the first pod. If that pod has its original volume and is still waiting, no pod has any data yet.
-    [ "$original_in" ] && [ "$original_in" = "$revision" ] && is_forming "$(ask "$release-0" status --json)" && return 0
+    [ "$original_in" ] && [ "$original_in" = "$revision" ] && is_forming "$(status_of "$release-0")" && return 0
     # A pod that is not running may still have data on its volume, so every pod that will be deleted must respond.
     number=$replicas
     while [ "$number" -lt "$installed" ] || ! has_no_address "$release-$number.$DOMAIN"; do
-        is_forming "$(ask "$release-$number" status --json)" || return 1
+        is_forming "$(status_of "$release-$number")" || return 1
         number=$((number + 1))
     done
 }
@@ -79,8 +79,8 @@ while true; do
     elif change_ring --leave $members; then
         progress_at=$(now) confirmed=no
     else
-        # A plan that needs --allow carries a risk, which only the operator may accept.
-        ! contains "$outcome" --allow || refuse
+        # An invalid plan will not become valid by waiting. It may carry a risk, for example, which only the operator may accept.
+        ! contains "$outcome" '"name":"invalid_request"' || refuse
         blocked "$said"
     fi
     sleep 2

@@ -32,8 +32,6 @@ done
 
 joins_by_itself() { [ "${JOIN:-}" = true ] && [ "${ASHLAR_CLUSTER_JOIN:-no}" = no ]; }
 
-in_status() { printf '%s\n' "$status" | sed -n "s|.*$1.*|\\1|p"; }
-
 admit() { touch "$SCRATCH/admitted" "$SCRATCH/was-admitted"; }
 
 # Restarts the node by stopping it; Kubernetes then starts the container again. The node runs under this script's process ID, through exec.
@@ -47,7 +45,7 @@ restart() {
 # Handles a node that has left the cluster. If it left during this pod's lifetime, the pod is about to be deleted and must not rejoin. A pod
 # that was created afterwards is meant to rejoin.
 handle_removal() {
-    if [ "$(nodes_where "$status" "name == \"$POD\" && hints")" ]; then
+    if ! has_delivered_hints "$status"; then
         say "this node has left the cluster, and is delivering its hints"
     elif [ -e "$SCRATCH/admitted" ]; then
         restart "this node has left the cluster, so the pod must no longer be ready"
@@ -62,26 +60,27 @@ handle_removal() {
 
 # Succeeds if this node's view of the membership is probably current. A node that was removed while it was down may not know that yet.
 is_up_to_date() {
-    [ "$(nodes_where "$status" member)" = "$POD" ] || [ "$(in_status '"uptime_s":\([0-9]*\)')" -ge 20 ] || {
+    [ "$(nodes_where "$status" member)" = "$POD" ] || [ "$(field "$status" uptime_s)" -ge 20 ] || {
         [ "$(nodes_where "$status" "!down && has_joined && name != \"$POD\"")" ] &&
-            [ -z "$(nodes_where "$status" "epoch > $(in_status '"epoch":\([0-9]*\),"uptime_s"')")" ]
+            [ -z "$(nodes_where "$status" "epoch > $(field "$status" epoch)")" ]
     }
 }
 
 # Succeeds if the rack appears to date from before zones were enabled: it is the default rack, or all members are in one rack.
-is_former_rack() { [ "$1" = rack1 ] || [ "$(printf '%s\n' "$view" | grep -o '"rack":"[^"]*","capacity"' | sort -u | wc -l)" = 1 ]; }
+is_former_rack() { [ "$1" = rack1 ] || [ "$(nodes_where "$view" member rack | tr ' ' '\n' | sort -u | wc -l)" = 1 ]; }
 
 # Restarts a new node with the replicator that the cluster uses, or with the rack of the node that it replaces. The node cannot join unless
 # they match, and the ring keeps both until a plan changes them, even if the chart's `zones` value has changed.
 adopt_placement() {
-    used=$(in_status 'replicator is [^"]* on this node and \([a-z0-9_]*\) [^ ]* on the other')
+    used=$(field "$view" replicator)
+    [ "$used" ] || used=$(field "$(reason_of_older_node "$status")" other_replicator)
     if [ "$used" ] && [ "$used" != "${ASHLAR_REPLICATOR_USE:-simple}" ]; then
         echo "$used" >"$SCRATCH/replicator"
         restart "the cluster uses the replicator $used"
     fi
-    rack=$(in_status ', rack \([^ ]*\): to replace it')
+    rack=$(nodes_where "$view" "member && name == \"$POD\"" rack)
     # If zones are enabled, the node keeps its zone as its rack, unless the old rack dates from before zones were enabled.
-    if [ "$rack" ] && [ "$rack" != "${ASHLAR_NODE_RACK:-}" ] && { [ -z "${ZONE_FROM:-}" ] || is_former_rack "$rack"; }; then
+    if [ "$rack" ] && [ "$rack" != "${ASHLAR_NODE_RACK:-rack1}" ] && { [ -z "${ZONE_FROM:-}" ] || is_former_rack "$rack"; }; then
         echo "$rack" >"$SCRATCH/rack"
         restart "the node that this one replaces is in the rack $rack"
     fi
@@ -106,14 +105,19 @@ join() {
     fi
 }
 
+# Succeeds if the peer sees this node waiting to join. A node that has the name of a member is waiting to replace that member instead.
+is_new() {
+    [ "$(nodes_where "$view" "name == \"$POD\" && alive && !has_joined")" ] && [ -z "$(nodes_where "$view" "name == \"$POD\" && member")" ]
+}
+
 await_ring() {
     if find_peer; then
         adopt_placement
-        if joins_by_itself && contains "$status" "it is waiting to join"; then join; return; fi
+        if joins_by_itself && is_new; then join; return; fi
     elif size=$(recorded replicas) && [ "$size" != "${REPLICAS:-$size}" ]; then
         restart "replicas has changed to $size before the cluster has formed"
     fi
-    say "not in the ring yet: $(in_status '"problem":"\([^"]*\)"')"
+    say "not in the ring yet: $(field "$status" problem)"
 }
 
 supervise() {
@@ -121,9 +125,9 @@ supervise() {
     pause=1
     while sleep $pause; do
         pause=2
-        status=$(ashlar status --json 2>&1)
-        contains "$status" '"verdict":' || status=$(ask "$POD" status --json)
-        if ! contains "$status" '"verdict":'; then
+        status=$(status_of)
+        [ "$(field "$status" standing)" ] || status=$(status_of "$POD")
+        if [ -z "$(field "$status" standing)" ]; then
             [ -e "$SCRATCH/admitted" ] || [ "$(now)" -lt $patience ] || say "not ready, because \`ashlar status\` fails: $status"
         elif has_left "$status"; then
             handle_removal

@@ -17,17 +17,21 @@ await_turn() {
     sleep "${ms}e-3"
 }
 
-# Sets `answer` to the result of the safe-to-stop check, and exits if the node may stop.
+# Runs the safe-to-stop check, and exits if the node may stop. Otherwise it sets `answer` to the output and `verdict` to the result, which is
+# empty if the node has not responded. `in_memory` then keeps its last value.
 check() {
     if has_left "$status"; then
         # `ashlar node safe-to-stop` considers only members, but a node that has left may still hold hints.
-        answer="it is not safe to stop $POD: it has not delivered its hints"
-        [ -z "$(nodes_where "$status" "name == \"$POD\" && hints")" ] || return 0
-        stop "this node has left the cluster"
+        ! has_delivered_hints "$status" || stop "this node has left the cluster"
+        answer="it is not safe to stop $POD: it has not delivered its hints" verdict=wait
+        return
     fi
-    answer=$(ashlar node safe-to-stop "$POD" 2>&1) && stop "it is safe"
-    # Stop without waiting if a table has so few replicas that every restart makes it unavailable.
-    ! contains "$answer" "Waiting will not help" || stop "$answer"
+    answer=$(porcelain "" ashlar node safe-to-stop "$POD") && stop "it is safe"
+    verdict=$(field "$answer" verdict)
+    [ -z "$verdict" ] || in_memory=$(field "$answer" only_in_memory)
+    # Stop without waiting if a table has so few replicas that every restart makes it unavailable. If there are other reasons as well, the
+    # verdict is "wait" until those have cleared.
+    [ "$verdict" != never ] || stop "$answer"
 }
 
 # The local check may fail although the node is serving, so another node is asked too.
@@ -48,7 +52,7 @@ is_dismantled() {
     for name in $gone; do has_no_address "$name.$DOMAIN" || return 1; done
 }
 
-down_at_first=$(nodes_where "$(ashlar status --json 2>&1)" 'member && down')
+down_at_first=$(nodes_where "$(status_of)" 'member && down')
 running_at=$(now)
 replaced_at=$running_at
 installed_at=$running_at
@@ -56,12 +60,12 @@ serving_at=$running_at
 connected_at=$running_at
 while [ "$(now)" -lt $deadline ]; do
     await_turn
-    status=$(ashlar status --json 2>&1)
+    status=$(status_of)
     ! is_forming "$status" || stop "this node has not joined the cluster"
     check
     say "waiting: $answer"
 
-    if contains "$answer" "it is not safe to stop"; then running_at=$(now); else ask_peer; fi
+    if [ "$verdict" ]; then running_at=$(now); else ask_peer; fi
     [ $(($(now) - running_at)) -lt 120 ] || stop "the node has not responded for two minutes"
 
     # Stop if the release has been uninstalled, because the last pods would otherwise wait for nodes that never return.
@@ -70,7 +74,7 @@ while [ "$(now)" -lt $deadline ]; do
 
     is_dismantled || replaced_at=$(now)
     grace=60
-    if contains "$answer" "only in memory"; then
+    if [ "${in_memory:-}" = true ]; then
         # This node may hold the last copy of some data, so it waits longer.
         serving_at=$(now) connected_at=$(now) grace=360
     elif has_no_address "$CLIENT_SERVICE"; then
