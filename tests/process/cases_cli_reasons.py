@@ -63,7 +63,7 @@ class Reasons(unittest.TestCase):
 
 class Hello(unittest.TestCase):
     def test_every_connection_begins_with_the_name_and_the_api_version(self):
-        for words, nodes in (["put", "k", "v"], 1), (["put", "k", "v"], 2), (["export"], 1), (["bench", "--seconds", "1", "--keys", "5"], 1):
+        for words, nodes in (["put", "k", "v"], 1), (["put", "k", "v"], 2), (["export"], 1), (["bench", "--for", "1s", "-c", "1", "-t", "t", "--no-fill"], 1):
             with self.subTest(words=words, nodes=nodes), StubNode(put=stored, get=missing) as node:
                 Cli(endpoints=",".join([node.endpoint, "127.0.0.1:%d" % closed_port()][:nodes]))(*words)
                 self.assertEqual(node.calls[0][0], "hello")

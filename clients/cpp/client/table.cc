@@ -41,8 +41,8 @@ Response send_entry(Call& call, void (Client::*method)(Response&, const Request&
         try {
             return call.send(method, request, Resend::unless_latest_wins);
         } catch (const Rejected& error) {
-            // The expiry time has passed by the node's clock, so resend with only the relative TTL.
-            if (error.reason != api.REASON_ALREADY_EXPIRED) throw;
+            // The node's clock is past the expiry time or the request ID. Resend with a new ID and only the TTL.
+            if (error.reason != api.REASON_ALREADY_EXPIRED && error.reason != api.REASON_REQUEST_ID_TOO_OLD) throw;
             request.__isset.expires_us = false;
         }
     }
