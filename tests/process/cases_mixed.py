@@ -83,14 +83,14 @@ class Mixed(unittest.TestCase):
         ok(Cli(cluster.daemons[0]), "table", "create", name, *options)
         cluster.wait_table(name)
 
-    def equal(self, cluster):
+    def equal(self, cluster, counters=NOT_UNDERSTOOD):
         """Waits until `verify` finds the replicas equal on every node, asking with both the current and the released CLI."""
         for daemon, build in zip(cluster.daemons, (NEW, NEW, OLD, OLD)):
             wait_until("equal replicas, asked of " + daemon.name, lambda: Cli(daemon, build=self.build(build))("verify").returncode == 0)
         # Also check that no node has rejected a message from the other version, because repair would hide the effect of that.
         for number in range(len(cluster)):
             refused = {fact.name: fact.text for fact in cluster.status(number, True).counters
-                       if fact.name.endswith(NOT_UNDERSTOOD) and fact.text != "0"}
+                       if fact.name.endswith(counters) and fact.text != "0"}
             self.assertEqual(refused, {}, "at n%d" % (number + 1))
 
     def serves(self, cluster, options=QUORUM):
@@ -559,4 +559,5 @@ class UpgradeOfAllTables(Mixed):
             for table, counted in writer.counted.items():
                 total, = map(int, values(table, b"hits"))
                 self.assertIn(total, range(max(counted, 1), counted + writer.unknown[table] + 1), table)
-        self.equal(cluster)
+        # A node that has just been downgraded gets background messages in the newer protocol, until its peers hear of the change.
+        self.equal(cluster, tuple(name for name in NOT_UNDERSTOOD if name != "refused_protocol"))
