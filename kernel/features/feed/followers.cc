@@ -131,7 +131,7 @@ void Followers::advance(const port::Turn& turn, Call& call) {
             if (call.wait_until <= now && call.notified_at == port::never) return answer(turn, call, call.idle_reply);
             [[fallthrough]];
         case Stage::due:
-            call.deadline = now + call.timeout;
+            call.deadline = std::min(now, call.wait_until) + call.timeout;
             if (attempts_ < attempts_most && queue_.empty()) return begin_attempt(turn, call, *table);
             call.stage = Stage::queued;
             queue_.push_back(call.id);
@@ -231,6 +231,12 @@ bool Followers::begin_snapshot(Call& call, tables::ServedTable& table) {
     return true;
 }
 
+/// A listing or a group of reads gets half of the remaining time, so that one that times out leaves time for the
+/// others. A page's first reads get a little time even after the deadline, so that a slow member cannot stop the feed.
+Duration Followers::time_for_reads(Instant now, const Call& call) {
+    return std::max(Duration{(call.deadline - now).us / 2}, Duration{call.timeout.us / 8});
+}
+
 void Followers::list_keys(const port::Turn& turn, Call& call, tables::ServedTable& table) {
     const Position& position = call.position;
     call.stage = Call::Stage::listing;
@@ -243,9 +249,9 @@ void Followers::list_keys(const port::Turn& turn, Call& call, tables::ServedTabl
     if (!through) return advance(turn, call);
     call.listed_through = *through;
     ++call.reads, ++reads_;
-    const Instant half = turn.now.steady + Duration{call.timeout.us / 2};
+    const Instant until = turn.now.steady + time_for_reads(turn.now.steady, call);
     parts_.reads.list_keys(
-        turn, {*this, port::Ticket{std::uint64_t{call.id} << 32}, table, position.level(), half, feed_reads},
+        turn, {*this, port::Ticket{std::uint64_t{call.id} << 32}, table, position.level(), until, feed_reads},
         position.snapshot->after, call.limit);
 }
 
@@ -253,9 +259,7 @@ void Followers::read_keys(const port::Turn& turn, Call& call, tables::ServedTabl
     const Instant now = turn.now.steady;
     const std::size_t allowed = parts_.limits.requests_in_flight / in_flight_part;
     const std::size_t room = std::clamp<std::size_t>(allowed - std::min(allowed, reads_), 1, reads_at_once_most);
-    // Reads get half of the remaining time, so that a key that times out leaves time for the others. A page's first
-    // reads are made even after the deadline, so that a slow member or listing cannot stop the feed from advancing.
-    const Duration time = std::max(Duration{(call.deadline - now).us / 2}, Duration{call.timeout.us / 8});
+    const Duration time = time_for_reads(now, call);
     const bool has_time = now + time < call.deadline || call.page->is_empty();
     const std::vector<std::size_t> numbers = has_time ? call.page->choose(room) : std::vector<std::size_t>{};
     if (numbers.empty()) return finish_page(turn, call, table);

@@ -74,6 +74,7 @@ private:
     void begin_attempt(const port::Turn& turn, Call& call, tables::ServedTable& table);
     void judge_logs(const port::Turn& turn, Call& call, tables::ServedTable& table);
     bool begin_snapshot(Call& call, tables::ServedTable& table);
+    static Duration time_for_reads(Instant now, const Call& call);
     void list_keys(const port::Turn& turn, Call& call, tables::ServedTable& table);
     void read_keys(const port::Turn& turn, Call& call, tables::ServedTable& table);
     void finish_page(const port::Turn& turn, Call& call, tables::ServedTable& table);

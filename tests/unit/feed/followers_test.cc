@@ -76,6 +76,16 @@ TEST_F(ChangeFeedTest, AWaitingFollowerCausesNoMessagesUntilAWriteWakesIt) {
     EXPECT_EQ(copy_, (Copy{{"a", "1"}}));
 }
 
+TEST_F(ChangeFeedTest, ACallWhoseDeadlinePassedDuringAPauseDoesNotWaitLongForItsListing) {
+    apply(page());
+    cluster_.hold_back("log_response");
+    cluster_.hold_back("scan_response");
+    const port::Ticket ticket = cluster_.begin(1, position_, {});
+    EXPECT_FALSE(cluster_.finish(1, ticket, milliseconds(100)));
+    cluster_.at(1).pass(seconds(12));
+    EXPECT_TRUE(cluster_.finish(1, ticket, seconds(2)));
+}
+
 TEST_F(ChangeFeedTest, NoMessagesAreSentWhileNobodyFollows) {
     for (int i = 0; i < 20; ++i) cluster_.write(kit::text(i), "1");
     cluster_.run(seconds(40));
