@@ -22,7 +22,7 @@ bool AdminHandler::take(host::Connection& from, View payload) {
     if (outcome.read == host::ReadOutcome::too_many)
         outcome.verdict = fail(Code::invalid_request,
                                kit::text("the request contains a list of more than ", host::container_max, " items"));
-    if (!outcome.verdict) return refuse_call(from, payload, outcome.verdict.error());
+    if (!outcome.verdict) return refuse_call(from, payload, {outcome.verdict.error(), outcome.reason});
     if (!outcome.for_node) {
         from.answer_now([&](Bytes& out) { out += outcome.reply; });
         return true;
@@ -33,12 +33,12 @@ bool AdminHandler::take(host::Connection& from, View payload) {
     return true;
 }
 
-bool AdminHandler::refuse_call(host::Connection& from, View beginning, const Error& why) {
+bool AdminHandler::refuse_call(host::Connection& from, View beginning, const port::Rejection& why) {
     const auto head = host::read_head(beginning);
     const AdminMethod* method = head && head->type == host::message_call ? admin_method(head->method) : nullptr;
     if (method == nullptr) return false;
-    port::Failure failure;
-    failure.error = why;
+    port::Failure failure(why);
+    failure.retry_after = {};
     from.answer_now([&](Bytes& out) {
         host::encode_refusal({head->format, head->number, method->name}, failure, out);
     });

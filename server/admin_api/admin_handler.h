@@ -16,7 +16,7 @@ public:
         : calls_(calls), sink_(sink), info_(std::move(looks)) {}
 
     bool take(host::Connection& from, View payload) override;
-    bool refuse_call(host::Connection& from, View beginning, const Error& why) override;
+    bool refuse_call(host::Connection& from, View beginning, const port::Rejection& why) override;
     void forget(port::Ticket ticket) override { calls_.close(ticket); }
 
 private:

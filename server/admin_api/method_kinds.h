@@ -74,8 +74,9 @@ public:
         CallOutcome out{host::read_args(to.format, payload, asked)};
         if (out.read != host::ReadOutcome::fine) return out;
         Success<Response> success;
-        out.verdict = asking.node.admit(asking.user, {right_, std::string(what_)});
-        if (out.verdict) out.verdict = act_(asking, asked.request, success.response);
+        if (const auto why = asking.node.admit(asking.user, {right_, std::string(what_)}))
+            return {out.read, why->error, why->reason};
+        out.verdict = act_(asking, asked.request, success.response);
         if (out.verdict) host::write_message(to, host::message_reply, success, out.reply);
         return out;
     }

@@ -149,7 +149,9 @@ Result<void> fill_tables(const Asking& asking, const thrift::DescribeTablesReque
         if (!asked.name.empty() && table.name != asked.name) continue;
         if (!access::may_see(state, asking.user, table)) {
             if (asked.name.empty()) continue;
-            return asking.node.admit(asking.user, {kit::right::read, kit::text("read '", table.name, "'"), table.name});
+            const auto why =
+                asking.node.admit(asking.user, {kit::right::read, kit::text("read '", table.name, "'"), table.name});
+            return why ? Result<void>(why->error) : Result<void>();
         }
         thrift::TableDescription& one = answer.tables.emplace_back(described(table, asking.node.state().engine));
         if (const auto used = asking.node.table_usage().of(table.id))

@@ -138,8 +138,8 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
     const Instant now = node_.clock.now().steady;
     const std::optional<port::User> ticket = ticket_of(request);
     const port::User& user = ticket ? *ticket : *request.user;
-    if (auto allowed = info_.admit(user, {kit::right::status, "view the console"}); !allowed)
-        return answer(error_response(403, allowed.error().detail));
+    if (const auto why = info_.admit(user, {kit::right::status, "view the console"}))
+        return answer(error_response(403, why->error.detail));
     const std::string wanted =
         kit::text(request.path.substr(api.size()), "?", request.query, ticket ? "&ticket" : "", " ", request.host, "\n",
                   user.is_node, user.name(), "\n", node_.node->guard().obeys().value);

@@ -198,12 +198,12 @@ std::optional<HttpResponse> HttpConnection::check_certificate() {
     const host::TlsSession* tls = stream_.tls();
     host::PortSecurity* security = server_.security();
     if (server_.security_mode() == host::SecurityMode::required && !(tls && is_for_everybody(request_.path))) {
-        const std::optional<Error> why = !tls                      ? host::PortSecurity::tls_only()
-                                         : tls->peer().is_proven() ? security->revoked(*tls)
-                                                                   : security->without_proof(tls->peer());
+        const port::Objection why = !tls                      ? port::Objection(host::PortSecurity::tls_only())
+                                    : tls->peer().is_proven() ? security->revoked(*tls)
+                                                              : port::Objection(security->without_proof(tls->peer()));
         if (why) {
-            log_warning(why->detail);
-            return server_.error_response(tls ? 403 : 400, why->detail);
+            log_warning(why->error.detail);
+            return server_.error_response(tls ? 403 : 400, why->error.detail);
         }
     }
     if (tls) user_ = security->user_of(*tls, from_);

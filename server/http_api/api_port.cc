@@ -80,13 +80,6 @@ Result<void> reserve_for_keys(const HttpRequest& request, std::span<const port::
                                             " bytes at the moment (limits.buffer_bytes): try again"));
 }
 
-port::Failure failure_before_node(Error error) {
-    port::Failure out;
-    if (error.code == Code::overloaded) out.retry_after = milliseconds(100);
-    out.error = std::move(error);
-    return out;
-}
-
 }  // namespace
 
 ApiPort::ApiPort(const NodeInfo& node, host::Reactor& reactor, Meter& meter, host::PortSecurity& security,
@@ -158,12 +151,12 @@ std::optional<HttpResponse> ApiPort::admit(const HttpRequest& request, port::Use
         pending_.requests().answered(node_call_of(route->call), Level::table_default, host::result_of(error.code),
                                      now.steady);
         return error.code == Code::not_authorized ? api_rejection(401, error.detail)
-                                                  : api_failure(failure_before_node(error));
+                                                  : api_failure(port::Failure(error));
     }
     if (const View why = unsupported_part(request); !why.empty()) return api_rejection(400, why);
     // The node would quote the name in its audit log.
     if (host::contains_token(route->table))
-        return api_failure(failure_before_node(fail(Code::not_found, "the path has a token in place of a table name")));
+        return api_failure(port::Failure(fail(Code::not_found, "the path has a token in place of a table name")));
     if (request.user_agent.substr(0, user_agent_bytes_max) != user.library) {
         const std::string agent = host::redact_tokens(request.user_agent).substr(0, user_agent_bytes_max);
         if (std::exchange(user.library, agent) != agent) user.client_number = 0;
@@ -219,7 +212,7 @@ void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, cons
     }
     if (!verdict) {
         pending_.requests().answered(asked.call, asked.consistency.level, host::result_of(verdict.error().code), now);
-        return answer(api_failure(failure_before_node(verdict.error())));
+        return answer(api_failure(port::Failure({verdict.error(), decoded.reason})));
     }
     asked.user = request.user;
     asked.unread = request.unread;
@@ -258,7 +251,7 @@ void ApiPort::send_reply(const OpenCall& open, const port::Reply& reply) {
     const FittedReply fitted(open.call, reply, buffers_);
     if (const auto limit = fitted.shorter_page_limit(open.page_limit)) return ask_for_shorter_page(open, *limit);
     if (const auto room = fitted.check_room(); !room)
-        return respond(open, api_failure(failure_before_node(room.error())), host::result_of(room.error().code));
+        return respond(open, api_failure(port::Failure(room.error())), host::result_of(room.error().code));
     respond(open, api_reply(fitted.reply(), open.asked, fitted.bytes()), host::result_of_all(fitted.reply()));
 }
 

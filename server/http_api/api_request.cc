@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "features/serial/key_changes.h"
 #include "kit/hash.h"
+#include "kit/request_id.h"
 #include "kit/setting_text.h"
 #include "kit/text.h"
 
@@ -290,9 +290,11 @@ private:
 
     void read_batch(const FieldRule& rule) {
         in_.read_array(rule.name, [&] {
-            if (out_.items.size() == batch_items_)
+            if (out_.items.size() == batch_items_) {
+                out_.reason = wire::Reason::request_too_large;
                 return in_.reject(
                     kit::text(rule.name, " has more than ", batch_items_, " elements (limits.batch_items)"));
+            }
             port::Item& item = out_.items.emplace_back();
             const std::string what = kit::text(rule.name, "[", out_.items.size() - 1, "]");
             if (rule.field == Field::keys)
@@ -355,14 +357,14 @@ std::optional<RequestId> request_id_of_uuid(View text) {
     // The mark replaces two bytes, so the UUID's 74 random bits are hashed into the remaining 64.
     std::uint64_t hash = kit::hash64(View(reinterpret_cast<const char*>(id.bytes.data()), id.bytes.size()));
     for (std::size_t i = 8; i < id.bytes.size(); ++i, hash >>= 8) id.bytes[i] = static_cast<std::uint8_t>(hash);
-    serial::mark_as_timed(id);
+    kit::mark_as_timed(id);
     return id;
 }
 
 Result<void> decode_api_request(const ApiRoute& route, View body, std::size_t batch_items, ApiRequest& out) {
     out.node_request.call = node_call_of(route.call);
     out.node_request.table = route.table;
-    if (route.call == ApiCall::increment) out.node_request.increment.amount = 1;
+    if (route.call == ApiCall::increment) out.node_request.increment = {.amount = 1, .adds_ttl = true};
     if (route.call == ApiCall::changes) out.node_request.following = &out.following;
     return BodyDecoder(body, batch_items, out).decode(route.call);
 }

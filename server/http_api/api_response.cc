@@ -110,7 +110,7 @@ ErrorKind kind_of_failure(const port::Failure& failure) {
 port::Failure reported_failure(port::Failure failure, const ApiAsked& asked) {
     failure.retry_safe = failure.retry_safe || asked.is_idempotent;
     // The node's message recommends a call that only Thrift has.
-    if (asked.touches && failure.error.code == Code::unsupported)
+    if (failure.reason == wire::Reason::touch_unsupported && failure.error.code == Code::unsupported)
         failure.error.detail =
             "this table does not support touch_s: to extend a TTL, write the value again with its context and a new "
             "ttl_s";
@@ -118,7 +118,9 @@ port::Failure reported_failure(port::Failure failure, const ApiAsked& asked) {
 }
 
 void write_error(ObjectWriter& out, View code, const port::Failure& failure) {
+    const View reason = wire::name_of(failure.reason);
     out.add_text("code", code);
+    out.add_text("reason", reason.empty() ? code : reason);
     out.add_text("message", host::redact_tokens(failure.error.detail));
     out.add("retry_safe", failure.retry_safe);
     out.add("may_have_been_applied", failure.may_have_landed);
@@ -141,6 +143,7 @@ HttpResponse error_response(ErrorKind kind, const port::Failure& failure, std::o
 HttpResponse refusal_without_effect(ErrorKind kind, View message, std::optional<std::int64_t> value = {}) {
     port::Failure failure;
     failure.error.detail = message;
+    if (kind.status == 413) failure.reason = wire::Reason::request_too_large;
     return error_response(kind, failure, value);
 }
 
@@ -258,7 +261,7 @@ void write_reply(ObjectWriter& out, const port::Reply& reply, const ApiAsked& as
 
 ApiAsked api_asked_of(const port::Request& request) {
     return {request.call == port::Call::get ? Bytes(request.item.key) : Bytes(), request.keys_only,
-            request.repeated && request.call != port::Call::get, request.item.touch.us != 0};
+            request.repeated && request.call != port::Call::get};
 }
 
 HttpResponse api_reply(const port::Reply& reply, const ApiAsked& asked, std::size_t expected_bytes) {

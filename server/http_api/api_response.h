@@ -15,7 +15,6 @@ struct ApiAsked {
     bool keys_only = false;
     /// The request is a write with a request ID, so that resending it cannot apply it twice.
     bool is_idempotent = false;
-    bool touches = false;  ///< The request is a get with `touch_s`.
 };
 ApiAsked api_asked_of(const port::Request& request);
 

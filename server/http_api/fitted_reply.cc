@@ -13,6 +13,7 @@ FittedReply::FittedReply(port::Call call, const port::Reply& reply, const host::
     : call_(call), buffers_(buffers), reply_(reply), bytes_(encoded_bytes(reply)) {
     if (call != port::Call::multi_get || bytes_ <= bytes_max()) return;
     left_out_.error = fail(Code::overloaded, "the response is too large: request fewer keys at once");
+    left_out_.reason = wire::Reason::response_too_large;
     items_ = fit_batch(reply.items, bytes_max(), left_out_);
     reply_.items = items_;
     bytes_ = encoded_bytes(reply_);

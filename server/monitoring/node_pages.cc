@@ -58,9 +58,9 @@ const HttpResponse& NodePages::recent(Made& made, Make make) {
 
 std::optional<HttpResponse> NodePages::refusal(const HttpRequest& request) const {
     if (request.path != "/metrics") return std::nullopt;
-    const auto allowed = info_.admit(*request.user, {kit::right::status, "read /metrics"});
-    if (allowed) return std::nullopt;
-    return HttpResponse{403, allowed.error().detail + "\n"};
+    const auto why = info_.admit(*request.user, {kit::right::status, "read /metrics"});
+    if (!why) return std::nullopt;
+    return HttpResponse{403, why->error.detail + "\n"};
 }
 
 HttpResponse NodePages::page(View path) {

@@ -144,7 +144,7 @@ struct PluginStatus {
 /// until the node handles its next event.
 struct AdminInfo {
     /// Checks a user's permission; see access::Guard::admit.
-    std::function<Result<void>(const port::User&, const port::Need&)> admit;
+    std::function<port::Objection(const port::User&, const port::Need&)> admit;
     std::function<const ledger::State&()> state;
     std::function<StatusFacts(bool counters)> status;
     std::function<const std::vector<host::Config::Entry>&()> config;

@@ -74,11 +74,20 @@ class Increments(WithSeats):
     def test_a_counter_without_an_expiry_time_gets_the_ttl_even_if_it_is_at_its_limit(self):
         for at, (key, limit, outcome) in enumerate([(b"reset", 10, (APPLIED, 4)), (b"blocked", 3, (OUT_OF_BOUNDS, 3))]):
             self.seats.put(key, b"3")
-            self.assertEqual(self.add(key, at=at, max=limit, ttl_s=1000), outcome)
+            self.assertEqual(self.add(key, at=at, max=limit, ttl_s=1000, adds_ttl=True), outcome)
             self.assertIsNotNone(self.seats.get(key).values[0].expires_us)
         self.seats.put(b"text", b"three")
-        self.assertIsNone(self.expires_in_ms(b"text", ttl_s=1000))
+        self.assertIsNone(self.expires_in_ms(b"text", ttl_s=1000, adds_ttl=True))
         self.assertIsNone(self.seats.get(b"text").values[0].expires_us)
+
+    def test_a_ttl_means_what_it_did_in_the_api_version_of_the_client(self):
+        for version, fields, is_added in [(None, {}, False), (9, {}, False), (11, {}, True), (12, {}, False), (12, {"ttl_ms": 999_500}, False),
+                                          (None, {"ttl_ms": 999_500}, True), (12, {"adds_ttl": True}, True)]:
+            with self.subTest(version=version, **fields), self.cluster.store(1) as store:
+                self.seats.put(b"permanent", b"3")
+                store.hello(HelloRequest(api_version=version))
+                answer = store.increment(IncrementRequest(table="seats", key=b"permanent", amount=1, ttl_s=1000, **fields))
+                self.assertEqual((answer.value, answer.expires_in_ms is not None), (4, is_added))
 
     def test_the_default_ttl_of_a_table_is_not_added_to_a_counter_that_has_no_expiry(self):
         self.ok("table", "create", "windows", "--resolver", "serial", "--ttl", "1000s")

@@ -133,7 +133,7 @@ RequestId timed_request_id(WallTime when, SeededRandom& random) {
     RequestId out;
     for (std::size_t i = 0; i < out.bytes.size(); ++i)
         out.bytes[i] = static_cast<std::uint8_t>(i < 6 ? ms >> (40 - 8 * i) : random.next());
-    serial::mark_as_timed(out);
+    kit::mark_as_timed(out);
     return out;
 }
 
@@ -284,7 +284,7 @@ void SerialClients::check_service(const Machine& machine, const std::function<Ow
     };
     std::vector<std::string> names{"beside a fast client"};
     const Duration lead = seconds(30) + up_to(random_.one_in(2) ? seconds(30) : seconds(86'400));
-    for (std::size_t i = 0; i <= serial::KeyChanges::records_max; ++i) {
+    for (std::size_t i = 0; i <= serial::RequestLog::records_max; ++i) {
         // This client's clock is `lead` ahead. If the purge cutoff is in the future, use only 30 s, because the put
         // would otherwise fail.
         const bool is_kept_out = machine.wall() < machine.agreed().purged_before;

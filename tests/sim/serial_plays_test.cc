@@ -225,8 +225,8 @@ void a_first_try_follows_its_refusal(SerialStage& stage) {
 
 void a_first_try_outlives_its_record(SerialStage& stage) {
     const OwnedOrder first_try = stage.repeat({1, everybody}, {1});
-    stage.wait(serial::KeyChanges::young);
-    for (std::uint64_t i = 0; i < serial::KeyChanges::records_least; ++i) stage.write({1, everybody}, {2 + i});
+    stage.wait(serial::RequestLog::young);
+    for (std::uint64_t i = 0; i < serial::RequestLog::records_least; ++i) stage.write({1, everybody}, {2 + i});
     stage.wait(seconds(2));
     stage.arrive({0, {2}}, first_try);
 }

@@ -8,12 +8,6 @@ namespace {
 
 constexpr std::int64_t second_ns = 1'000'000'000;
 
-port::Failure failure_of(Error error) {
-    port::Failure out;
-    out.error = std::move(error);
-    return out;
-}
-
 }  // namespace
 
 Guard::Guard(const ledger::Changes& changes, Log& log, Meter& meter)
@@ -65,18 +59,18 @@ void Guard::follow() {
 }
 
 void Guard::connected(const Now& now, const port::User& user) {
-    if (!check_certificate(now, user) || user.name().empty()) return;
+    if (check_certificate(now, user) || user.name().empty()) return;
     if (!user.is_node) unnamed_.connected(now.steady, user.name());
     audit_.daily(now.steady, "connection", user, "connected with " + user.certificate.label());
 }
 
-Result<void> Guard::check_certificate(const Now& now, const port::User& user) {
+port::Objection Guard::check_certificate(const Now& now, const port::User& user) {
     if (!revoked_.has(user.certificate)) return {};
     refused_.add();
     const kit::SigningCa* ca = revoked_.revoked_ca(user.certificate);
     audit_.refused(now.steady, user,
                    (ca != nullptr ? "CA certificate " + ca->serial : user.certificate.label()) + " was revoked");
-    return fail(Code::not_authorized, revoked_.sentence(user.certificate));
+    return port::reject(Code::not_authorized, wire::Reason::revoked, revoked_.sentence(user.certificate));
 }
 
 void Guard::cache_permissions(const port::User& user) {
@@ -96,8 +90,8 @@ void Guard::cache_permissions(const port::User& user) {
 }
 
 template <class What>
-Result<void> Guard::lacking(const Now& now, const port::User& user, kit::Rights lacks, const port::Table* table,
-                            What what) {
+port::Objection Guard::lacking(const Now& now, const port::User& user, kit::Rights lacks, const port::Table* table,
+                               What what) {
     if (lacks == kit::right::none || !has_rules_) return {};
     const View name = table != nullptr ? View(table->name) : View();
     if (!is_closed(agreed(), table)) {
@@ -121,7 +115,8 @@ Result<void> Guard::lacking(const Now& now, const port::User& user, kit::Rights 
                   "This requires the ", kit::rights_text(lacks),
                   " permission: connect over TLS with a client certificate that names a user (ashlar cert client NAME)")
             : "An administrator can grant access with: " + kit::grant_command(user.name(), lacks, name);
-    return fail(Code::not_authorized, kit::text(name_words(user), " may not ", View(words).substr(0, 200), ". ", help));
+    return port::reject(Code::not_authorized, wire::Reason::permission_denied,
+                        kit::text(name_words(user), " may not ", View(words).substr(0, 200), ". ", help));
 }
 
 std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& request, std::size_t position) {
@@ -129,7 +124,7 @@ std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& r
     if (request.user != nullptr) {
         const port::User& user = *request.user;
         if (user.known_in != generation_) {
-            if (auto good = check_certificate(now, user); !good) return failure_of(good.error());
+            if (auto why = check_certificate(now, user)) return port::Failure(*why);
             cache_permissions(user);
         }
         const kit::Rights lacks = user.by_table[position] & needs_of(request) & kit::right::all;
@@ -139,7 +134,7 @@ std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& r
                                                             : "read and write";
             return kit::text(verb, " '", table.name, "'");
         };
-        if (auto good = lacking(now, user, lacks, &table, what); !good) return failure_of(good.error());
+        if (auto why = lacking(now, user, lacks, &table, what)) return port::Failure(*why);
     }
     auto refusal = over_limit(now.steady, table, request);
     if (!refusal && request.user != nullptr && (needs_of(request) & audited) != 0) audit_.scans(now.steady, request);
@@ -166,10 +161,11 @@ std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& t
         return std::nullopt;
     }
     limited_.add();
-    port::Failure out = failure_of(fail(
-        Code::overloaded, kit::text("table '", table.name, "' is over its rate limit of ", table.requests_a_second,
-                                    " req/s per node. Send fewer requests, or raise the limit: ashlar table alter ",
-                                    table.name, " --rate-limit NUMBER")));
+    port::Failure out(
+        port::reject(Code::overloaded, wire::Reason::rate_limited,
+                     kit::text("table '", table.name, "' is over its rate limit of ", table.requests_a_second,
+                               " req/s per node. Send fewer requests, or raise the limit: ashlar table alter ",
+                               table.name, " --rate-limit NUMBER")));
     // The client is told to wait at least 10 ms, so that its retries do not cost as much as serving it would, and at
     // most 3 s, so that it soon notices a raised limit.
     out.retry_after = milliseconds(std::clamp<std::int64_t>((used + each_ns - now_ns) / 1'000'000 + 1, 10, 3000));
@@ -181,8 +177,8 @@ void Guard::charge(TableId table, std::size_t keys) {
         limit->second.followed_until_ns += second_ns / limit->second.per_second * static_cast<std::int64_t>(keys);
 }
 
-Result<void> Guard::admit(const Now& now, const port::User& user, const port::Need& need) {
-    if (auto good = check_certificate(now, user); !good) return good;
+port::Objection Guard::admit(const Now& now, const port::User& user, const port::Need& need) {
+    if (auto why = check_certificate(now, user)) return why;
     const bool is_of_table = (need.rights & (kit::right::read | kit::right::write)) != 0;
     const port::Table* table = is_of_table ? table_named(agreed(), need.table) : nullptr;
     if (is_of_table && table == nullptr) return {};  // The call itself reports the missing table.

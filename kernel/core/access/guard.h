@@ -54,7 +54,7 @@ public:
     /// Counts the keys of a change feed page against the rate limit that the table has for watches and change feeds.
     void charge(TableId table, std::size_t keys);
     /// Checks an admin call. Fails with not_authorized.
-    Result<void> admit(const Now& now, const port::User& user, const port::Need& need);
+    port::Objection admit(const Now& now, const port::User& user, const port::Need& need);
     /// Checks a permission without counting or logging. `table` is nullptr for a cluster permission.
     bool allows(const port::User& user, kit::Rights rights, const port::Table* table) const;
     /// Like access::may_see(), but false for a revoked certificate.
@@ -87,13 +87,13 @@ private:
         if (request.call == port::Call::scan && is_audited(request)) return reads | audited;
         return request.item.touch.us != 0 ? reads | writes : needs[static_cast<std::size_t>(request.call)];
     }
-    Result<void> check_certificate(const Now& now, const port::User& user);
+    port::Objection check_certificate(const Now& now, const port::User& user);
     void cache_permissions(const port::User& user);
     /// Handles a call whose user lacks the permissions `lacks`: rejects it if access is restricted, and otherwise only
     /// counts it. `what` describes the call for the error message.
     template <class What>
-    Result<void> lacking(const Now& now, const port::User& user, kit::Rights lacks, const port::Table* table,
-                         What what);
+    port::Objection lacking(const Now& now, const port::User& user, kit::Rights lacks, const port::Table* table,
+                            What what);
     std::optional<port::Failure> over_limit(Instant now, const port::Table& table, const port::Request& request);
 
     const ledger::Changes& changes_;

@@ -38,9 +38,9 @@ Node::Components::Components(Parts given)
       past_actors(changes, members, parts.limits),
       run_id(parts.random->next()),
       coordinator(request::AdmissionContext{*parts.partitioner, parts.limits, catalogue, dots, health, stamps, fence,
-                                            replica_requests, past_actors, guard},
+                                            requests, past_actors, guard},
                   engine, works, commits, dots, changes, members, hints, *parts.meter, run_id),
-      replica_server(catalogue, fence, engine, works, commits, members, hints, stamps, replica_requests, parts.limits,
+      replica_server(catalogue, fence, engine, works, commits, members, hints, stamps, requests, parts.limits,
                      *parts.meter),
       consensus(consensus_parts()),
       rights_survey(changes, guard, members, consensus),
@@ -154,11 +154,13 @@ consensus::Parts Node::Components::consensus_parts() {
         if (!now.replicator.empty()) member::leave_out_replicator(members.self());
         // Refreshes the load and the hint count now, because gossip reports them together with the new epoch.
         publish_load();
+        requests.note_epoch(turn.now.steady, std::exchange(reads_more, false));
         coordinator.ring_changed(turn);
     };
     auto change = [this](const ledger::Agreed& before, const ledger::Agreed& now) {
         tables::OwnershipChange out = tables::ownership_change(replicators, catalogue.seat(), before, now);
         newly_missing = out.to_fill;
+        reads_more = out.reads_more;
         return out;
     };
     auto check = [this](const ledger::Agreed& now) -> Result<void> {

@@ -91,7 +91,8 @@ struct Node::Components {
     tables::HybridClock stamps;
     tables::EntryCheck entries;
     tables::PastActors past_actors;
-    request::RecentRequests replica_requests;
+    request::RequestMemory requests;
+    bool reads_more = false;     ///< Whether the epoch that is being stored makes this node serve more partitions.
     const std::uint64_t run_id;  ///< A random number drawn at this start.
     request::Coordinator coordinator;
     request::ReplicaServer replica_server;

@@ -145,8 +145,7 @@ void Node::Components::administer(const port::Turn& turn, const port::AdminReque
     const port::Need need = call.need();
     if (turn.now.steady < away_until && !need.may_be_late)
         return port::refuse(turn, ticket, fail(Code::unavailable, std::string(request::was_away_words)));
-    if (auto allowed = guard.admit(turn.now, request.user, need); !allowed)
-        return port::refuse(turn, ticket, allowed.error());
+    if (auto why = guard.admit(turn.now, request.user, need)) return port::refuse(turn, ticket, *why);
     if (const auto* create = call.as<port::CreateTable>()) return table_changes.create(turn, request, *create);
     if (const auto* alter = call.as<port::AlterTable>()) return table_changes.alter(turn, request, *alter);
     if (const auto* drop = call.as<port::DropTable>()) return table_changes.drop(turn, request, *drop);

@@ -1,6 +1,7 @@
 // The limits of a node. Most are settings, whose rows in host/config/config_schema.cc take their defaults from here.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "ashlar/types.h"
@@ -50,6 +51,12 @@ struct Limits {
     std::uint32_t keys_fetched_whole = 64;     ///< A token with more keys is repaired key by key instead of as a whole.
     std::uint32_t group_keys_warn = 100'000;   ///< The status warns of a key group with this many keys.
     std::uint64_t group_bytes_warn = 100 << 20;  ///< The status warns of a key group of this size.
+
+    /// The limit for a key and a value that was merged from siblings, which is what the key could hold as siblings.
+    std::uint32_t merged_bytes() const {
+        const std::uint64_t as_siblings = std::uint64_t{entry_bytes} * siblings_refuse;
+        return std::max(entry_bytes, static_cast<std::uint32_t>(std::min<std::uint64_t>(as_siblings, 2 << 20)));
+    }
 };
 
 }  // namespace ashlar::port

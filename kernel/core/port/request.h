@@ -17,6 +17,7 @@
 #include "kit/serial_entry.h"
 #include "kit/table_settings.h"
 #include "wire/increment.h"
+#include "wire/reason.h"
 #include "wire/slow_entry.h"
 
 namespace ashlar::port {
@@ -127,6 +128,8 @@ struct Request {
     RequestId request;
     bool repeated = false;     ///< The client has sent this request before, with the same request ID.
     bool only_serial = false;  ///< The request fails unless the table is serial.
+    bool omits_repeated = false;   ///< The client is not known to set `repeated` on its retries.
+    bool is_merged_value = false;  ///< The values may be as large as Limits::merged_bytes().
     Instant deadline;          ///< The host applies the default and the maximum.
     // The arguments of a scan.
     View page;  ///< The page token at which to resume, if `has_page` is set.
@@ -144,6 +147,7 @@ struct Request {
     bool is_sampled = false;  ///< The client records this trace, so the reply has a Timing even if it is fast.
     const Following* following = nullptr;  ///< Set only for wait_for_write and changes.
     Mirroring mirroring = {};
+    WallTime copied_until{0};  ///< See RequestOptions.copied_until_us in ashlar.thrift.
 };
 
 /// Where a request's time went, for the client's trace.
@@ -177,9 +181,27 @@ struct ReplyVersion {
     View kind = {};  ///< See Version::value_kind.
 };
 
-/// The failure of a call or of one item of a batch. Its message is sent to the client as it is.
-struct Failure {
+/// An error for a client, with the reason by which a program can recognise it.
+struct Rejection {
+    Rejection() = default;
+    Rejection(Error what, wire::Reason why = wire::Reason::general) : error(std::move(what)), reason(why) {}
     Error error;
+    wire::Reason reason = wire::Reason::general;
+};
+/// The result of a check, which is empty if the request may proceed.
+using Objection = std::optional<Rejection>;
+
+inline Rejection reject(Code code, wire::Reason reason, std::string detail) {
+    return {fail(code, std::move(detail)), reason};
+}
+
+/// The failure of a call or of one item of a batch. Its message is sent to the client as it is.
+struct Failure : Rejection {
+    Failure() = default;
+    /// Describes a request that had no effect. An overloaded node asks for enough time to flush or to sync a few times.
+    explicit Failure(Rejection rejection) : Rejection(std::move(rejection)) {
+        if (error.code == Code::overloaded) retry_after = milliseconds(100);
+    }
     bool retry_safe = true;
     bool may_have_landed = false;  ///< The write may have been applied, or may still be.
     Duration retry_after{0};       ///< Set only for Code::overloaded.
@@ -193,6 +215,7 @@ struct ReplyItem {
     View context;  ///< The causal context, in the form in which the client passes it back.
     Achieved achieved;
     const Failure* failure = nullptr;  ///< Set if this item of a batch has failed.
+    WallTime removed{0};  ///< For a follower's read of a key without a value, the time of its latest tombstone.
 };
 
 struct Reply {

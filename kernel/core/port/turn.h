@@ -15,10 +15,9 @@ struct Turn {
 };
 
 /// Rejects an admin call or a request.
-inline void refuse(const Turn& turn, Ticket ticket, Error error) {
-    Failure failure;
-    failure.retry_safe = error.code != Code::timed_out;  // A change that timed out may have been made.
-    failure.error = std::move(error);
+inline void refuse(const Turn& turn, Ticket ticket, Rejection rejection) {
+    Failure failure(std::move(rejection));
+    failure.retry_safe = failure.error.code != Code::timed_out;  // A change that timed out may have been made.
     turn.effects.refuse(ticket, failure);
 }
 

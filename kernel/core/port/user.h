@@ -16,6 +16,7 @@ struct User {
     bool is_node = false;              ///< The certificate belongs to a node, and so has all permissions.
     WallTime expires{0};               ///< The earliest expiry in the certificate chain, or 0 for none.
     std::string library{};             ///< What the client called itself in `hello`.
+    std::int32_t api_version = 0;      ///< The API version that the client stated in `hello`, or 0.
 
     const std::string& name() const { return certificate.name; }
 

@@ -17,9 +17,11 @@ void key_fields(Io& io, Key& key) {
     io.bytes(key.key);
 }
 template <class Io, class F>
-void fault_fields(Io& io, F& fault) {
+[[gnu::always_inline]] inline void fault_fields(Io& io, F& fault) {
     io.u8(fault.code);
     io.bytes(fault.detail);
+    if (fault.none() || !io.speaks(protocol_of_reasons)) return io.lacks(fault.reason);
+    io.choice(fault.reason, Reason::touch_unsupported);
 }
 template <class Io, class W>
 void waited_fields(Io& io, W& waited) {

@@ -14,7 +14,7 @@ struct Increment {
     /// Inclusive bounds on the result.
     std::int64_t min = std::numeric_limits<std::int64_t>::min(), max = std::numeric_limits<std::int64_t>::max();
     bool only_existing = false;
-    /// The client gave the TTL explicitly, so an existing counter that has no expiry time gets this TTL too.
+    /// An existing counter that has no expiry time gets the request's TTL too.
     bool adds_ttl = false;
 };
 

@@ -39,6 +39,10 @@ struct ReadRequest {
     EntryKey key;
     bool digest = false;  ///< Only the hash of the entry is wanted.
     Duration left{0};     ///< The time until the sender's deadline, after which the work is skipped.
+    // Since protocol 18.
+    bool checks_retry = false;  ///< The read precedes a write that may be a retry, which the next fields describe.
+    RequestId request = {};
+    Duration request_age{0};  ///< The time since the request ID was created, by the sender's clock.
 };
 struct ReadResponse {
     Ref ref;
@@ -48,6 +52,8 @@ struct ReadResponse {
     bool complete = true;      ///< The sender is a replica with complete data, so even "not found" counts.
     bool returned = false;     ///< The sender was down recently, and may await hints (handoff/awaited_hints.h).
     Waited waited = {};
+    /// Since protocol 18: the sender remembers ReadRequest::request, or may have forgotten it.
+    bool may_have_seen = false;
 };
 struct WriteRequest {
     Ref ref;
@@ -123,6 +129,7 @@ struct ForwardRequest {
     bool waits = false;   ///< The receiver responds with ForwardReady, and waits for ForwardStart.
     WallTime expires{0};  ///< If set, the exact expiry time, which overrides `ttl`.
     WallTime written{0};  ///< If set, the original write time of a restored value.
+    bool may_repeat = false;  ///< Since protocol 18: the client may have sent this write before.
 };
 struct OrderValue {
     View value;

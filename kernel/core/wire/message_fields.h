@@ -37,6 +37,10 @@ void fields(Io& io, M& m, const ReadRequest*) {
     key_fields(io, m.key);
     io.flag(m.digest);
     io.span(m.left);
+    io.speaks(protocol_of_reasons) ? io.flag(m.checks_retry) : io.lacks(m.checks_retry);
+    if (!m.checks_retry || !io.speaks(protocol_of_reasons)) return io.lacks(m.request, m.request_age);
+    for (auto& byte : m.request.bytes) io.u8(byte);
+    io.span(m.request_age);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const ReadResponse*) {
@@ -47,6 +51,7 @@ void fields(Io& io, M& m, const ReadResponse*) {
     io.flag(m.complete);
     io.flag(m.returned);
     waited_fields(io, m.waited);
+    io.speaks(protocol_of_reasons) ? io.flag(m.may_have_seen) : io.lacks(m.may_have_seen);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const WriteRequest*) {
@@ -138,6 +143,7 @@ void fields(Io& io, M& m, const ForwardRequest*) {
     io.flag(m.waits);
     io.moment(m.expires);
     io.moment(m.written);
+    io.speaks(protocol_of_reasons) ? io.flag(m.may_repeat) : io.lacks(m.may_repeat);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const ForwardResponse*) {

@@ -12,7 +12,9 @@ namespace ashlar::wire {
 /// The oldest and the newest protocol of this build, which cover the releases from 0.4.0 on. Two nodes use the newest
 /// protocol that both know. Greetings and gossip can be read in older protocols too (codec.h).
 inline constexpr std::uint8_t protocol_min = 6;
-inline constexpr std::uint8_t protocol_max = 17;
+inline constexpr std::uint8_t protocol_max = 18;
+/// Errors have a reason, and replicas say whether they may have seen an earlier attempt of a write.
+inline constexpr std::uint8_t protocol_of_reasons = 18;
 
 /// How much room a node's disk has.
 enum class DiskRoom : std::uint8_t {

@@ -28,10 +28,7 @@ struct Parts : node::Environment, node::Metadata, node::Peers {
 
 /// Rejects a call, and tells the client that it is safe to retry.
 inline void refuse_call(const port::Turn& turn, port::Ticket ticket, Error error) {
-    port::Failure failure;
-    if (error.code == Code::overloaded) failure.retry_after = milliseconds(100);
-    failure.error = std::move(error);
-    turn.effects.refuse(ticket, failure);
+    turn.effects.refuse(ticket, port::Failure(std::move(error)));
 }
 
 }  // namespace ashlar::feed

@@ -23,6 +23,7 @@ void fields(Io& io, M& m, const SerialRequest*) {
     io.moment(m.expires);
     io.moment(m.written);
     io.span(m.left);
+    io.speaks(wire::protocol_of_reasons) ? io.moment(m.copied_until) : io.lacks(m.copied_until);
     if (m.kind != SerialRequest::Kind::increment) return io.lacks(m.increment);
     for (auto* number : {&m.increment.amount, &m.increment.min, &m.increment.max}) io.signed_word(*number);
     io.flag(m.increment.only_existing);
@@ -42,6 +43,7 @@ void fields(Io& io, M& m, const SerialResponse*) {
     io.moment(m.expires);
     for (auto* count : {&m.answered, &m.synced, &m.replicas}) io.u32(*count);
     wire::waited_fields(io, m.waited);
+    io.speaks(wire::protocol_of_reasons) ? io.moment(m.removed) : io.lacks(m.removed);
     if (!io.speaks(wire::protocol_of_increments)) return io.lacks(m.result);
     io.choice(m.result.outcome, wire::IncrementResult::Outcome::missing);
     if (m.result.outcome == wire::IncrementResult::Outcome::none) return io.lacks(m.result);
@@ -75,6 +77,14 @@ void fields(Io& io, M& m, const SerialVote*) {
     io.flag(m.complete);
     io.flag(m.synced);
     wire::waited_fields(io, m.waited);
+}
+
+SerialResponse SerialResponse::id_reused() {
+    SerialResponse out;
+    out.outcome = Outcome::failed;
+    out.fault = wire::request_id_reused;
+    out.found = true;
+    return out;
 }
 
 const wire::MessageType SerialRequest::type =

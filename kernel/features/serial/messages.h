@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "ashlar/types.h"
+#include "kit/request_id.h"
 #include "wire/increment.h"
 #include "wire/module_message.h"
 #include "wire/ref.h"
@@ -39,7 +40,14 @@ struct SerialRequest {
     WallTime written{0};  ///< If set, the value is being restored, and gets at least this timestamp.
     Duration left{0};
     wire::Increment increment = {};  ///< Sent only with Kind::increment.
+    WallTime copied_until{0};        ///< Since protocol 18. Use copy_horizon() to read it.
 
+    /// For the copy of a key from another table, returns the time up to which the requests that the copy reflects are
+    /// dated. Releases before 0.16.0 give that time in a marked request ID. Returns 0 for any other request.
+    WallTime copy_horizon() const {
+        return copied_until.us == 0 && kit::is_copy_id(request) ? kit::time_of(request) : copied_until;
+    }
+    bool is_copy() const { return copy_horizon().us != 0; }
     bool fits(std::uint8_t protocol) const {
         return kind != Kind::increment || protocol >= wire::protocol_of_increments;
     }
@@ -58,9 +66,7 @@ struct SerialResponse {
     Outcome outcome = Outcome::done;
     wire::Fault fault;
     bool may_have_landed = false;
-    /// The key has a value or, for a write that was applied, had one before. With Outcome::failed, the key has recorded
-    /// a different write under the request's ID, so no attempt of this one can be applied.
-    bool found = false;
+    bool found = false;  ///< The key has a value or, for a write that was applied, had one before.
     // The key's current version, or the one that a put has stored. `time` is 0 if there is none.
     View value;
     std::uint64_t writer = 0;
@@ -69,6 +75,12 @@ struct SerialResponse {
     std::uint32_t answered = 0, synced = 0, replicas = 0;
     wire::IncrementResult result = {};  ///< The result of an increment, also when `settle` finds one.
     wire::Waited waited = {};
+    WallTime removed{0};  ///< Since protocol 18: for a get of a removed key, the time of its tombstone.
+
+    /// These functions encode and decode the failure that the key has recorded a different write under the request's
+    /// ID, so that no attempt of this one can be applied. Nodes before protocol 18 recognise it by `found`.
+    static SerialResponse id_reused();
+    bool is_id_reused() const { return outcome == Outcome::failed && found; }
     static const wire::MessageType type;
 };
 

@@ -19,7 +19,8 @@ constexpr Duration serial_left_most = seconds(3600);
 /// Returns false for times from a faulty node that are large enough to overflow.
 bool has_sound_times(const SerialRequest& request) {
     constexpr std::int64_t most = kit::SerialEntry::number_max / 4;
-    return request.ttl.us < most && request.expires.us >= 0 && request.expires.us < most && request.written.us < most;
+    return request.ttl.us < most && request.expires.us >= 0 && request.expires.us < most && request.written.us < most &&
+           request.copied_until.us >= 0 && request.copied_until.us < most;
 }
 
 }  // namespace

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "features/serial/key_changes.h"
+#include "kit/hash.h"
+#include "kit/request_id.h"
 #include "kit/text.h"
 #include "request/coordinator/request_errors.h"
 
@@ -76,6 +77,7 @@ Result<SerialRequest> SerialRouter::request_of(const port::Turn& turn, const Ope
     out.expires = op.expires;
     out.written = op.written_at;
     out.increment = op.serial.increment;
+    out.copied_until = op.serial.copied_until;
     if (request::saw_nothing(op.seen)) {
         if (op.written_at.us != 0 && !op.overwrite) out.expects = Expects::gap;
         if (op.has_context() || op.call == port::Call::put_if) out.expects = Expects::nothing;
@@ -99,7 +101,7 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
                                        draw()};
         for (std::size_t i = 0; i < op.request.bytes.size(); ++i)
             op.request.bytes[i] = static_cast<std::uint8_t>(parts[i / 8] >> (56 - i % 8 * 8));
-        mark_as_timed(op.request);
+        kit::mark_as_timed(op.request);
     }
     if (op.awaits_replicas()) {
         op.asks.back().state = ReplicaRequest::State::no;
@@ -110,7 +112,7 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
     for (;;) {
         op.writing.applied = op.serial.repeated;
         const auto request = request_of(turn, op);
-        if (!request) return lifecycle_.refuse(turn, op.id, request.error());
+        if (!request) return lifecycle_.refuse(turn, op.id, request::about_context(request.error()));
         const NodeId leader = choose(turn, op, table);
         if (leader.value == 0 && !op.asks.empty() && op.trouble.code == Code::timed_out) return pause(turn, op);
         if (leader.value == 0)
@@ -158,11 +160,10 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const SerialRespons
     op->asks.back().state = ReplicaRequest::State::no;
     if (response.outcome == Outcome::done || response.outcome == Outcome::refused) return reply(turn, *op, response);
     op->serial.repeated = op->serial.repeated || (op->writes() && response.may_have_landed);
-    const bool is_id_reused = response.outcome == Outcome::failed && response.found;
-    op->writing.applied = op->serial.repeated && !is_id_reused;
+    op->writing.applied = op->serial.repeated && !response.is_id_reused();
     op->trouble = response.fault.none() ? fail(Code::corrupt, "the leader rejected the request without a reason")
                                         : response.fault.error();
-    if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, Error(op->trouble));
+    if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, {op->trouble, response.fault.reason});
     // Even an immediate retry goes through a timer. The response may come from this node's own SerialLeader, which must
     // not be called again from within its round.
     if (response.outcome == Outcome::again)
@@ -190,7 +191,7 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const SerialResp
                      ? "the key has changed since this context was read, so nothing was written: read the key again"
                      : "this write has been settled as not applied: send it again with a new request_id"));
     }
-    const bool shows_removal = op.serial.shows_removal && !response.found && response.writer != 0;
+    const bool shows_removal = op.shows_removal && !response.found && response.writer != 0;
     write_causal(response.writer, shows_removal ? WallTime{2} : response.time, causal_);
     request::wrap_context(request::ContextOf{op.table, kit::serial_head.tag, op.key}, request::Given{causal_},
                           context_bytes_);
@@ -200,6 +201,7 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const SerialResp
     port::Reply reply;
     reply.is_serial = true;
     reply.found = response.found;
+    if (op.shows_removal) reply.item.removed = response.removed;
     reply.stored = is_done && op.writes();
     // The call `settle` needs only write permission, so its reply must not reveal what other clients wrote.
     if (reply.stored || op.call != port::Call::settle) reply.item.context = context_bytes_;

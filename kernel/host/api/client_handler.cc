@@ -6,16 +6,8 @@
 namespace ashlar::host {
 namespace {
 
-void refuse_now(Connection& from, const ReplyTo& to, Error error) {
-    port::Failure failure;
-    if (error.code == Code::overloaded) failure.retry_after = milliseconds(100);
-    failure.error = std::move(error);
-    from.answer_now([&](Bytes& out) { encode_refusal(to, failure, out); });
-}
-
-Error too_many_items() {
-    return fail(Code::invalid_request, kit::text("the request contains a list of more than ", container_max,
-                                                 " items: split it into several requests"));
+void refuse_now(Connection& from, const ReplyTo& to, const port::Rejection& why) {
+    from.answer_now([&](Bytes& out) { encode_refusal(to, port::Failure(why), out); });
 }
 
 /// Maps an API method to the node's call type. Returns nothing for hello and ring, which do not reach the node.
@@ -57,7 +49,11 @@ bool ClientHandler::handle_generated(Connection& from, View payload, ClientMetho
     ParsedRequest parsed;
     ReadOutcome outcome = parse_request(method, to.format, payload, parsed);
     if (outcome == ReadOutcome::malformed) return false;
-    if (outcome == ReadOutcome::too_many) parsed.verdict = too_many_items();
+    if (outcome == ReadOutcome::too_many)
+        return refuse_call(from, payload,
+                           port::reject(Code::invalid_request, wire::Reason::request_too_large,
+                                        kit::text("the request contains a list of more than ", container_max,
+                                                  " items: split it into several requests")));
     const port::Following* following = parsed.node_request.following;
     if (parsed.verdict && following != nullptr && following->wait.us > 0)
         parsed.verdict = from.admit_wait(parsed.node_request.call);
@@ -75,19 +71,20 @@ void ClientHandler::hand_over(Connection& from, const ReplyTo& to, const Request
         return refuse_now(from, to, verdict.error());
     }
     node_request.user = &from.user();
+    apply_api_version(from.user().api_version, options, node_request);
     node_request.unread = from.unread();
     node_request.ticket = calls_.open(from, to, node_request, Instant{now.us - node_request.unread.us});
     sink_.step(&node_request);
 }
 
-bool ClientHandler::refuse_call(Connection& from, View beginning, const Error& why) {
+bool ClientHandler::refuse_call(Connection& from, View beginning, const port::Rejection& why) {
     const auto head = read_head(beginning);
     if (!head || head->type != message_call) return false;
     const ClientMethod method = client_method(head->method);
     if (method == ClientMethod::unknown) return false;
     const Instant now = sink_.now().steady;
     if (const auto call = call_of(method))
-        calls_.requests().answered(*call, Level::table_default, result_of(why.code), now);
+        calls_.requests().answered(*call, Level::table_default, result_of(why.error.code), now);
     refuse_now(from, {head->format, head->number, method_name(method)}, why);
     return true;
 }
@@ -100,7 +97,7 @@ void ClientHandler::forget(port::Ticket ticket) {
 bool ClientHandler::handle_hello(Connection& from, View payload, const ReplyTo& to) {
     ParsedHello hello;
     if (parse_hello(to.format, payload, hello) != ReadOutcome::fine) return false;
-    if (!hello.client.empty()) from.set_library(hello.client);
+    from.introduce(hello.client, hello.api_version);
     HelloFacts facts = info_.hello();
     facts.user = info_.rights(from.user());
     from.answer_now([&](Bytes& out) { encode_hello(to, facts, out); });

@@ -34,7 +34,7 @@ public:
         : calls_(calls), sink_(sink), info_(std::move(looks)), rules_(rules) {}
 
     bool take(Connection& from, View payload) override;
-    bool refuse_call(Connection& from, View beginning, const Error& why) override;
+    bool refuse_call(Connection& from, View beginning, const port::Rejection& why) override;
     void forget(port::Ticket ticket) override;
     /// Sets the default and maximum timeouts for future requests.
     void set_rules(DeadlineRules rules) { rules_ = rules; }

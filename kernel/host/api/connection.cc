@@ -147,9 +147,10 @@ void Connection::measure_backlog(Instant now, const StallWatch& stalls) {
     unread_.earlier = std::min(std::max(age, stalls.backlog_age()), most);
 }
 
-void Connection::set_library(View name) {
+void Connection::introduce(View library, std::int32_t api_version) {
     constexpr std::size_t library_bytes_max = 64;
-    user_.library.assign(name.substr(0, library_bytes_max));
+    if (!library.empty()) user_.library.assign(library.substr(0, library_bytes_max));
+    if (api_version != 0) user_.api_version = api_version;
     user_.client_number = 0;
 }
 
@@ -254,15 +255,16 @@ std::size_t Connection::handle_frames(View data) {
     return taken;
 }
 
-Error Connection::too_long(std::size_t bytes) const {
-    return fail(Code::invalid_request,
-                kit::text("the request has ", bytes, " bytes, but the limit is ", listener_.limits().frame_bytes,
-                          " (limits.frame_bytes): split it into smaller requests"));
+port::Rejection Connection::too_long(std::size_t bytes) const {
+    return port::reject(
+        Code::invalid_request, wire::Reason::request_too_large,
+        kit::text("the request has ", bytes, " bytes, but the limit is ", listener_.limits().frame_bytes,
+                  " (limits.frame_bytes): split it into smaller requests"));
 }
 
 /// Answers a request with an error and discards it. The rest of the request must still be read, or the client would
 /// never get to read the answer. Returns how many bytes of `frame` were consumed, or 0 if it is not a valid call.
-std::size_t Connection::reject_request(View frame, std::size_t frame_bytes, const Error& why) {
+std::size_t Connection::reject_request(View frame, std::size_t frame_bytes, const port::Rejection& why) {
     if (!listener_.shared().handler.refuse_call(*this, frame.substr(prefix_bytes), why)) {
         close(CloseReason::malformed);
         return 0;
@@ -278,7 +280,7 @@ std::size_t Connection::reject_request(View frame, std::size_t frame_bytes, cons
 /// Answers a rejected client's next call with the error refusal_, and ends the connection once that has been read.
 std::size_t Connection::refuse_all(View frame, std::size_t frame_bytes) {
     if (reject_request(frame, frame_bytes, *refusal_) == 0) return 0;
-    if (!is_.turned_away) listener_.tell(*this, refusal_->detail);
+    if (!is_.turned_away) listener_.tell(*this, refusal_->error.detail);
     is_.refused = true;
     is_.frame_open = false;
     return frame.size();

@@ -57,8 +57,8 @@ public:
     /// must then answer the call with the returned error, and the connection closes.
     Result<void> admit_wait(port::Call call);
     const port::User& user() const { return user_; }
-    /// Records the name of the client library, which the client sends in its `hello` call.
-    void set_library(View name);
+    /// Records what the client says about itself in its `hello` call. Empty arguments change nothing.
+    void introduce(View library, std::int32_t api_version);
     /// Returns how long the frame that is being handled waited in the socket because the event loop was stalled.
     Duration unread() const { return unread_.current; }
 
@@ -104,8 +104,8 @@ private:
     void handle_received(View received);
     void consume(View received);
     std::size_t handle_frames(View data);
-    std::size_t reject_request(View frame, std::size_t frame_bytes, const Error& why);
-    Error too_long(std::size_t bytes) const;
+    std::size_t reject_request(View frame, std::size_t frame_bytes, const port::Rejection& why);
+    port::Rejection too_long(std::size_t bytes) const;
     std::size_t refuse_all(View frame, std::size_t frame_bytes);
     void resume_later();
     void end_of_input();
@@ -153,7 +153,7 @@ private:
     std::shared_ptr<Handshake> handshake_;  ///< Set during the TLS handshake, which then uses new_socket_.
     std::shared_ptr<TlsSession> tls_;       ///< Null for a plaintext connection.
     std::size_t encrypted_ = 0;             ///< With TLS, the length of the encrypted prefix of out_.
-    std::unique_ptr<const Error> refusal_;  ///< If set, every call is rejected with this error.
+    std::unique_ptr<const port::Rejection> refusal_;  ///< If set, every call is rejected with this error.
     std::deque<Slot> slots_;
     std::uint64_t first_slot_ = 0;  ///< The slot number of slots_.front().
     std::size_t slot_bytes_ = 0;    ///< The size of finished replies that wait for an earlier one.

@@ -1,5 +1,7 @@
 // The first phase of a Connection, before the reactor watches its socket: detecting TLS from the first byte, the
 // handshake, and authentication.
+#include <utility>
+
 #include "host/api/connection.h"
 #include "host/api/listener.h"
 
@@ -12,7 +14,7 @@ constexpr Duration reconnect_before_expiry = seconds(60);
 
 void Connection::turn_away(Error why) {
     is_.turned_away = true;
-    refusal_ = std::make_unique<Error>(std::move(why));
+    refusal_ = std::make_unique<port::Rejection>(std::move(why));
 }
 
 Result<void> Connection::admit_wait(port::Call call) {
@@ -94,13 +96,13 @@ void Connection::security_changed() {
     refusal_.reset();
     if (tls_) {
         judged_by_ = listener_.shared().security->revocations_changed();
-        std::string library = std::move(user_.library);
-        user_ = listener_.shared().security->user_of(*tls_, address_);
-        user_.library = std::move(library);
+        const port::User before = std::exchange(user_, listener_.shared().security->user_of(*tls_, address_));
+        introduce(before.library, before.api_version);
     }
     if (listener_.security_mode() != SecurityMode::required) return;
     if (!is_.proven) return judge_client();
-    if (auto why = listener_.shared().security->revoked(*tls_)) refusal_ = std::make_unique<Error>(std::move(*why));
+    if (auto why = listener_.shared().security->revoked(*tls_))
+        refusal_ = std::make_unique<port::Rejection>(std::move(*why));
 }
 
 /// Closes an idle connection shortly before its certificate expires. A client whose files were renewed then connects
@@ -114,15 +116,15 @@ void Connection::close_before_expiry() {
 void Connection::judge_client() {
     if (is_.turned_away) return;
     if (!tls_)
-        refusal_ = std::make_unique<Error>(PortSecurity::tls_only());
+        refusal_ = std::make_unique<port::Rejection>(PortSecurity::tls_only());
     else if (!tls_->peer().is_proven())
-        refusal_ = std::make_unique<Error>(listener_.shared().security->without_proof(tls_->peer()));
+        refusal_ = std::make_unique<port::Rejection>(listener_.shared().security->without_proof(tls_->peer()));
     else if (auto why = listener_.shared().security->revoked(*tls_))
-        refusal_ = std::make_unique<Error>(std::move(*why));
+        refusal_ = std::make_unique<port::Rejection>(std::move(*why));
     else if (listener_.keep_proven(*this))
         is_.proven = true;
     else
-        refusal_ = std::make_unique<Error>(
+        refusal_ = std::make_unique<port::Rejection>(
             fail(Code::overloaded,
                  "this node has reached its connection limit (limits.connections), and no connection is idle"));
 }

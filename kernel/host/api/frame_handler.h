@@ -15,7 +15,7 @@ public:
     virtual bool take(Connection& from, View payload) = 0;
     /// Answers a call with the error `why`, given only the first bytes of the call. Returns false if those bytes are
     /// not the beginning of a valid call.
-    virtual bool refuse_call(Connection& from, View beginning, const Error& why) = 0;
+    virtual bool refuse_call(Connection& from, View beginning, const port::Rejection& why) = 0;
     /// Reports that the call's connection has closed, so its answer is no longer needed.
     virtual void forget(port::Ticket ticket) = 0;
 

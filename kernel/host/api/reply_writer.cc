@@ -49,6 +49,7 @@ port::Failure too_large(std::size_t bytes, View advice) {
     port::Failure out;
     out.error = fail(Code::overloaded, kit::text("the response has ", bytes, " bytes, but clients accept at most ",
                                                  client_frame_max, ": ", advice));
+    out.reason = wire::Reason::response_too_large;
     return out;
 }
 

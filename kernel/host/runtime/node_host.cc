@@ -178,6 +178,7 @@ ClientInfo NodeHost::client_info() const {
         facts.node = kit::hex16(ledger_.state().node.value);
         facts.epoch = node_->ring().epoch;
         facts.entry_bytes_max = limits.entry_bytes;
+        facts.merged_bytes_max = limits.merged_bytes();
         facts.batch_max = limits.batch_items;
         facts.page_max = limits.page_entries;
         facts.frame_bytes_max = static_cast<std::uint32_t>(client_limits(config_).frame_bytes);

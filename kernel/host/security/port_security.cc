@@ -106,8 +106,8 @@ std::optional<Error> PortSecurity::listed(const ProvenPeer& peer) const {
     return fail(Code::not_authorized, revocations_.sentence(id));
 }
 
-std::optional<Error> PortSecurity::revoked(const TlsSession& session) {
-    if (auto why = listed(session.peer())) return why;
+port::Objection PortSecurity::revoked(const TlsSession& session) {
+    if (auto why = listed(session.peer())) return port::Rejection(*why, wire::Reason::revoked);
     return lapsed(session, Duration{0});
 }
 

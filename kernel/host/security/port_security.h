@@ -17,6 +17,7 @@
 #include "ashlar/result.h"
 #include "host/security/handshakes.h"
 #include "host/security/renewal.h"
+#include "port/request.h"
 #include "port/user.h"
 
 namespace ashlar::host {
@@ -75,7 +76,7 @@ public:
     Error without_proof(const ProvenPeer& peer) const;
     /// Returns the reason to reject a client that was authenticated earlier, or nothing if its certificate is still
     /// valid. A certificate of its chain may have been revoked or have expired, or the node may no longer trust its CA.
-    std::optional<Error> revoked(const TlsSession& session);
+    port::Objection revoked(const TlsSession& session);
     /// Like revoked(), but for another node, whose certificate is still accepted for `accepted_late` after it expires.
     std::optional<Error> revoked_node(const TlsSession& session);
     /// Returns true if the grace period of a connected node's expired certificate may have ended since the last call.

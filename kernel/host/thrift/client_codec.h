@@ -65,6 +65,7 @@ struct HelloFacts {
     std::string node;
     Epoch epoch;
     std::uint32_t entry_bytes_max = 0;
+    std::uint32_t merged_bytes_max = 0;
     std::uint32_t batch_max = 0;
     std::uint32_t page_max = 0;
     std::uint32_t frame_bytes_max = 0;

@@ -68,6 +68,7 @@ void fill_item(const port::ReplyItem& from, Item& out) {
     if (from.failure == nullptr) return;
     out.__set_error_code(error_code_of(from.failure->error.code));
     out.__set_detail(from.failure->error.detail);
+    if (const View reason = reason_of(*from.failure); !reason.empty()) out.__set_reason(std::string(reason));
     out.__set_retry_safe(from.failure->retry_safe);
     if (from.failure->retry_after.us != 0) out.__set_retry_after_ms(milliseconds_of(from.failure->retry_after));
 }
@@ -124,6 +125,7 @@ void fill(const port::Reply& reply, thrift::MultiGetResponse& out) {
     for (std::size_t i = 0; i < reply.items.size(); ++i) {
         fill_item(reply.items[i], out.items[i]);
         out.items[i].values = values_of(reply.items[i].values);
+        if (reply.items[i].removed.us != 0) out.items[i].__set_removed_us(reply.items[i].removed.us);
     }
     if (reply.mirror == nullptr) return;
     out.__isset.mirror = true;
@@ -219,6 +221,7 @@ void encode_refusal(const ReplyTo& to, const port::Failure& failure, Bytes& out)
     outcome.__isset.failure = true;
     outcome.failure.error_code = error_code_of(failure.error.code);
     outcome.failure.detail = failure.error.detail;
+    if (const View reason = reason_of(failure); !reason.empty()) outcome.failure.__set_reason(std::string(reason));
     outcome.failure.retry_safe = failure.retry_safe;
     if (failure.retry_after.us != 0) outcome.failure.__set_retry_after_ms(milliseconds_of(failure.retry_after));
     outcome.failure.__set_achieved(achieved_of(failure.achieved));
@@ -238,6 +241,7 @@ void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out) {
     hello.node = facts.node;
     hello.epoch = static_cast<std::int64_t>(facts.epoch.value);
     hello.entry_bytes_max = small(facts.entry_bytes_max);
+    hello.__set_merged_bytes_max(small(facts.merged_bytes_max));
     hello.batch_max = small(facts.batch_max);
     hello.page_max = small(facts.page_max);
     hello.partitioner = facts.partitioner;

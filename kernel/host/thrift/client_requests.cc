@@ -21,6 +21,8 @@ void copy_options(const thrift::RequestOptions& given, RequestOptions& options) 
     if (given.__isset.request_id) options.request_id = given.request_id;
     if (given.__isset.traceparent) options.traceparent = given.traceparent;
     options.repeated = given.__isset.repeated && given.repeated;
+    options.merged_value = given.merged_value;
+    options.copied_until_us = given.copied_until_us;
     options.mirroring = {WallTime{given.mirror_until_us}, static_cast<std::uint32_t>(given.mirror_term),
                          given.__isset.mirror_term, given.follower, given.mirror_protects};
 }
@@ -91,6 +93,7 @@ void fill(const thrift::IncrementRequest& from, ParsedRequest& out) {
     if (from.__isset.min) increment.min = from.min;
     if (from.__isset.max) increment.max = from.max;
     increment.only_existing = from.__isset.only_existing && from.only_existing;
+    increment.adds_ttl = from.adds_ttl;
     copy_ttl(from, out.options);
     if (!from.__isset.amount) out.verdict = fail(Code::invalid_request, "the field `amount` is not set");
 }

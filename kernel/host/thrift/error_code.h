@@ -1,9 +1,9 @@
-// Converts a Code to the error_code of the Thrift exception (ERROR_* in ashlar.thrift).
+// Converts an error to the error_code and the reason of the Thrift exception (ERROR_* and REASON_* in ashlar.thrift).
 #pragma once
 
 #include <cstdint>
 
-#include "ashlar/result.h"
+#include "port/request.h"
 
 namespace ashlar::host {
 
@@ -35,6 +35,15 @@ constexpr std::int32_t error_code_of(Code code) {
             return 12;
     }
     return 7;
+}
+
+/// Returns an empty string if the error comes from an older node, which has given no reason.
+inline View reason_of(const port::Rejection& rejection) {
+    constexpr View code_names[] = {"invalid_request", "unavailable", "timed_out", "overloaded",
+                                   "not_authorized",  "no_space",    "io",        "corrupt",
+                                   "conflict",        "unsupported", "not_found", "closed"};
+    return rejection.reason == wire::Reason::general ? code_names[error_code_of(rejection.error.code) - 1]
+                                                     : wire::name_of(rejection.reason);
 }
 
 }  // namespace ashlar::host

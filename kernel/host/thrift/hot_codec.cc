@@ -26,7 +26,8 @@ void read_consistency(HotReader& in, RequestOptions& options) {
     }
 }
 
-[[gnu::noinline]] void read_mirror_option(HotReader& in, const HotReader::Field& f, port::Mirroring& mirroring) {
+[[gnu::noinline]] void read_rare_option(HotReader& in, const HotReader::Field& f, RequestOptions& options) {
+    port::Mirroring& mirroring = options.mirroring;
     if (f.is(7, boolean)) {
         mirroring.is_follower = in.boolean();
     } else if (f.is(8, i32)) {
@@ -36,6 +37,10 @@ void read_consistency(HotReader& in, RequestOptions& options) {
         mirroring.until.us = in.i64();
     } else if (f.is(10, boolean)) {
         mirroring.protects = in.boolean();
+    } else if (f.is(11, i64)) {
+        options.copied_until_us = in.i64();
+    } else if (f.is(12, boolean)) {
+        options.merged_value = in.boolean();
     } else {
         in.skip(f.type, 3);
     }
@@ -56,7 +61,7 @@ void read_options(HotReader& in, RequestOptions& options) {
         else if (f.is(6, boolean))
             options.repeated = in.boolean();
         else
-            read_mirror_option(in, f, options.mirroring);
+            read_rare_option(in, f, options);
     }
 }
 
@@ -253,6 +258,7 @@ void encode_hot_refusal(const ReplyTo& to, const port::Failure& failure, Bytes& 
     if (failure.retry_after.us != 0) writer.i32_field(4, static_cast<std::int32_t>(failure.retry_after.us / 1000));
     write_achieved(writer, 5, failure.achieved);
     writer.boolean_field(6, failure.may_have_landed);
+    if (const View reason = reason_of(failure); !reason.empty()) writer.bytes_field(7, reason);
     writer.stop();
     writer.stop();
     writer.end();

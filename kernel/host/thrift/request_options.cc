@@ -55,6 +55,13 @@ Result<void> apply_options(const RequestOptions& options, const DeadlineRules& r
     node_request.sync = static_cast<Sync>(sync);
     node_request.repeated = options.repeated;
     node_request.mirroring = options.mirroring;
+    node_request.is_merged_value = options.merged_value;
+    if (options.copied_until_us != 0) {
+        if (options.copied_until_us < 0 || options.copied_until_us > 2 * ttl_max_s * 1'000'000)
+            return bad("options.copied_until_us", options.copied_until_us,
+                       "it must be a time in microseconds since 1970");
+        node_request.copied_until.us = options.copied_until_us;
+    }
     if (!options.traceparent.empty()) apply_traceparent(options.traceparent, node_request);
     if (options.request_id) {
         if (options.request_id->size() != node_request.request.bytes.size())

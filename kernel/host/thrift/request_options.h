@@ -21,6 +21,8 @@ struct RequestOptions {
     std::optional<std::int32_t> sync;
     std::optional<View> request_id;
     bool repeated = false;
+    bool merged_value = false;
+    std::int64_t copied_until_us = 0;
     std::optional<std::int64_t> ttl_s, ttl_ms;
     std::int64_t touch_s = 0, touch_ms = 0;
     bool strict = false;  ///< The former name of owners_only. It is ignored if owners_only is set.
@@ -31,6 +33,15 @@ struct RequestOptions {
 
 Result<void> apply_options(const RequestOptions& options, const DeadlineRules& rules, Instant now,
                            port::Request& node_request);
+
+/// Gives a request the meaning that it has in the API version that its client has stated, or 0 if it has stated none.
+inline void apply_api_version(std::int32_t version, const RequestOptions& options, port::Request& node_request) {
+    constexpr std::int32_t with_repeated = 7, always_adding_ttls = 11;
+    node_request.omits_repeated = version < with_repeated;
+    if (node_request.call == port::Call::increment &&
+        (version == always_adding_ttls || (version == 0 && options.ttl_ms)))
+        node_request.increment.adds_ttl = true;
+}
 
 Result<Consistency> consistency_of(std::int32_t level, std::int32_t replicas);
 

@@ -12,18 +12,23 @@ RecentRequests::Name name(std::uint64_t n) {
     return out;
 }
 
-TEST(RecentRequests, KnowsNothingOfWhatCameBeforeItsFirstOrder) {
-    RecentRequests recent;
-    EXPECT_FALSE(recent.knows_all_since(Instant{0}));
-    recent.begin(Instant{1000});
-    recent.begin(Instant{2000});
-    EXPECT_FALSE(recent.knows_all_since(Instant{999}));
-    EXPECT_TRUE(recent.knows_all_since(Instant{1000}));
+TEST(RequestMemory, CannotRuleOutARequestFromBeforeTheStartOrFromBeforeAHandover) {
+    RequestMemory memory;
+    memory.begin(Instant{1000});
+    EXPECT_TRUE(memory.may_have_seen(name(1), Instant{999}));
+    EXPECT_FALSE(memory.may_have_seen(name(1), Instant{1000}));
+    memory.replicated.add(name(1), {}, Instant{1500});
+    EXPECT_TRUE(memory.may_have_seen(name(1), Instant{1000}));
+    memory.note_epoch(Instant{2000}, false);
+    EXPECT_FALSE(memory.may_have_seen(name(2), Instant{1000}));
+    memory.note_epoch(Instant{3000}, true);
+    EXPECT_TRUE(memory.may_have_seen(name(2), Instant{1999}));
+    EXPECT_FALSE(memory.may_have_seen(name(2), Instant{2000}));
 }
 
 TEST(RecentRequests, SaysWhenItHadToForget) {
     RecentRequests recent;
-    recent.begin(Instant{0});
+    recent.doubt_before(Instant{0});
     for (std::uint64_t n = 0; n < recent_max; ++n) recent.add(name(n), {}, Instant{static_cast<std::int64_t>(n)});
     EXPECT_TRUE(recent.knows_all_since(Instant{0}));
     recent.add(name(0), {}, Instant{1'000'000});
@@ -37,7 +42,7 @@ TEST(RecentRequests, SaysWhenItHadToForget) {
 
 TEST(RecentRequests, IsBoundedByTheBytesOfItsContexts) {
     RecentRequests recent;
-    recent.begin(Instant{0});
+    recent.doubt_before(Instant{0});
     RecentRequests::Outcome outcome;
     outcome.context = Bytes(16 * 1024, 'c');
     const std::size_t fit = recent_bytes_max / outcome.context.size();

@@ -50,7 +50,7 @@ protected:
         out.ttl = ttl;
         for (std::size_t i = 0; i < 6; ++i)
             out.request.bytes[i] = static_cast<std::uint8_t>(now_.us / 1000 >> (40 - 8 * i));
-        mark_as_timed(out.request);
+        kit::mark_as_timed(out.request);
         ++ids_;
         std::memcpy(out.request.bytes.data() + 8, &ids_, sizeof ids_);
         return out;
@@ -193,7 +193,7 @@ TEST_F(SerialCounterKey, ANewLeaderOfABusyKeyKnowsWhichRetriesWereApplied) {
     EXPECT_EQ(result_of(lost), applied(4452)) << "the first attempt arrives after all";
     EXPECT_EQ(stored().value, "8452");
     others_add(2, 1);
-    EXPECT_LE(stored().record_count(), KeyChanges::records_max + 6) << "the entry shrinks again with the load";
+    EXPECT_LE(stored().record_count(), RequestLog::records_max + 6) << "the entry shrinks again with the load";
 }
 
 TEST_F(SerialCounterKey, ANewLeaderThatMissedAnIncrementReportsTheOutcomeOfItsRetryAsUnknown) {
@@ -249,7 +249,7 @@ TEST_F(SerialCounterKey, ABusyKeyTellsNewIdsFromOldOnesEvenIfEveryAttemptIsMarke
     EXPECT_EQ(result_of(first), applied(1));
     EXPECT_EQ(result_of(queued), applied(1751));
     EXPECT_EQ(stored().value, "1952");
-    EXPECT_LE(stored().record_count(), KeyChanges::records_max + 6);
+    EXPECT_LE(stored().record_count(), RequestLog::records_max + 6);
 }
 
 TEST_F(SerialCounterKey, ARetryThatTwoLeadersAppliedDoesNotJoinTheirHistories) {
@@ -284,10 +284,10 @@ TEST_F(SerialCounterKey, AReplicaThatMissedRoundsOfRetriesDoesNotApplyThemAgain)
 }
 
 TEST_F(SerialCounterKey, AMarkerDoesNotDisplaceOneOfTheLastEightRequests) {
-    others_add(1, KeyChanges::records_max - KeyChanges::records_least + 1, true);
+    others_add(1, RequestLog::records_max - RequestLog::records_least + 1, true);
     const auto mine = retry(add());
     const Added first = result_of(mine);
-    others_add(KeyChanges::records_least - 2, 1, true);
+    others_add(RequestLog::records_least - 2, 1, true);
     now_ = now_ + seconds(60);
     others_add(1, 1, true);
     leader_ = {};
@@ -405,7 +405,7 @@ TEST_F(SerialCounterKey, ALateDuplicateOfACopyDoesNotReplaceALaterCopy) {
 
 TEST_F(SerialCounterKey, TheRecordsOfEarlierCopiesAreBoundedAndDoNotContinueTheHistory) {
     for (int i = 0; i < 300; ++i) round({copy(SerialRequest::Kind::put, "1", seconds(1))});
-    EXPECT_LE(stored().record_count(), 2 * KeyChanges::records_max);
+    EXPECT_LE(stored().record_count(), 2 * RequestLog::records_max);
     const auto at_source = retry(add());
     now_ = now_ + seconds(2);
     round({copy(SerialRequest::Kind::put, "1")});

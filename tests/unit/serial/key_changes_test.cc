@@ -64,7 +64,7 @@ protected:
     SerialRequest put_at(WallTime when, View value = "other") {
         SerialRequest out = put(value);
         out.request = id_made(when);
-        mark_as_timed(out.request);
+        kit::mark_as_timed(out.request);
         return out;
     }
     bool is_unknown(const SerialRequest& request) {
@@ -124,7 +124,7 @@ TEST_F(SerialKeyChanges, AValueThatHasExpiredDoesNotComeBackUnderASlowerClock) {
 TEST_F(SerialKeyChanges, ARetryGetsTheResponseOfTheFirstAttemptEvenAfterOtherWrites) {
     const auto mine = put("mine", Expects::nothing);
     const auto first = apply(mine);
-    others_write(KeyChanges::records_max - 1, milliseconds(1));
+    others_write(RequestLog::records_max - 1, milliseconds(1));
     for (const auto& again : {mine, repeated(mine), settling(mine)}) {
         const auto answer = apply(again);
         EXPECT_EQ(answer.outcome, Outcome::done);
@@ -139,7 +139,7 @@ TEST_F(SerialKeyChanges, ARetryGetsTheResponseOfTheFirstAttemptEvenAfterOtherWri
 
 TEST_F(SerialKeyChanges, ARetryWhoseRequestIdWasForgottenIsNotAppliedAgain) {
     for (const auto& [times, each] :
-         {std::pair{KeyChanges::records_max, milliseconds(1)}, {KeyChanges::records_least, seconds(2)}}) {
+         {std::pair{RequestLog::records_max, milliseconds(1)}, {RequestLog::records_least, seconds(2)}}) {
         const auto mine = put("mine");
         apply(mine);
         others_write(times, each);
@@ -148,7 +148,7 @@ TEST_F(SerialKeyChanges, ARetryWhoseRequestIdWasForgottenIsNotAppliedAgain) {
         EXPECT_TRUE(answer.may_have_landed);
         EXPECT_EQ(value(), "other");
     }
-    EXPECT_EQ(kit::open_serial(entry_)->record_count(), KeyChanges::records_least + 1) << "and one span of older ids";
+    EXPECT_EQ(kit::open_serial(entry_)->record_count(), RequestLog::records_least + 1) << "and one span of older ids";
 }
 
 TEST_F(SerialKeyChanges, AFirstAttemptThatArrivesAfterItsRefusedRetryIsNeverApplied) {
@@ -158,7 +158,7 @@ TEST_F(SerialKeyChanges, AFirstAttemptThatArrivesAfterItsRefusedRetryIsNeverAppl
     EXPECT_EQ(apply(settling(settled)).outcome, Outcome::refused);
     apply(remove());
     for (const auto& late : {refused, settled}) EXPECT_EQ(apply(late).outcome, Outcome::refused);
-    others_write(KeyChanges::records_least, seconds(2));
+    others_write(RequestLog::records_least, seconds(2));
     apply(remove());
     for (const auto& late : {refused, settled}) EXPECT_EQ(apply(late).outcome, Outcome::failed);
     entry_.clear();
@@ -177,16 +177,16 @@ TEST_F(SerialKeyChanges, ARetriedRemoveOfAnAbsentKeyDoesNotDeleteALaterValue) {
 
 TEST_F(SerialKeyChanges, ARequestThatQueuedBehindManyOthersIsApplied) {
     const auto mine = put("mine");
-    others_write(3 * KeyChanges::records_max, milliseconds(1));
+    others_write(3 * RequestLog::records_max, milliseconds(1));
     EXPECT_EQ(apply(mine).outcome, Outcome::done);
 }
 
 TEST_F(SerialKeyChanges, ADelayedWriteIsRejectedEvenWeeksAfterItsClientWasToldThatItFailed) {
     auto late = put("late");
-    mark_as_timed(late.request);
+    kit::mark_as_timed(late.request);
     EXPECT_EQ(apply(settling(late)).outcome, Outcome::refused);
     now_ = now_ + seconds(20 * 86'400);
-    others_write(KeyChanges::records_max, seconds(1));
+    others_write(RequestLog::records_max, seconds(1));
     purged_ = WallTime{now_.us - seconds(10 * 86'400).us};
     EXPECT_EQ(apply(late).outcome, Outcome::failed);
     EXPECT_EQ(value(), "other");
@@ -197,7 +197,7 @@ TEST_F(SerialKeyChanges, RequestIdsWithoutATimestampAreDeduplicatedAndDoNotBlock
     drawn.request.bytes.fill(0xee);
     const WallTime first = apply(drawn).time;
     EXPECT_EQ(apply(drawn).time, first);
-    others_write(KeyChanges::records_max, milliseconds(1));
+    others_write(RequestLog::records_max, milliseconds(1));
     EXPECT_TRUE(apply(repeated(drawn)).may_have_landed);
     now_ = now_ + seconds(1);
     EXPECT_EQ(apply(repeated(put("new"))).outcome, Outcome::done);
@@ -221,7 +221,7 @@ TEST_F(SerialKeyChanges, AWriteUnderALeaderWhoseClockIsDaysOffIsNeverAppliedTwic
             const auto mine = is_marked ? put_at(right, "mine") : put("mine");
             now_ = right + error;
             ASSERT_EQ(apply(mine).outcome, Outcome::done);
-            for (std::size_t i = 0; i < KeyChanges::records_max; ++i) apply(put_at(right + milliseconds(1)));
+            for (std::size_t i = 0; i < RequestLog::records_max; ++i) apply(put_at(right + milliseconds(1)));
             now_ = right + seconds(1);
             EXPECT_TRUE(is_unknown(settling(mine))) << error.us << " " << is_marked;
             EXPECT_TRUE(is_unknown(repeated(mine)));
@@ -277,14 +277,14 @@ TEST_F(SerialKeyChanges, OutcomesCanBeDeterminedAgainAfterTheClocksWereWrongSeve
     const WallTime right = now_;
     for (const std::int64_t error_s : {0, -900'000, -30'000, 10'000, 500'000, 1'500'000}) {
         now_ = right + seconds(error_s);
-        others_write(2 * KeyChanges::records_max, milliseconds(1));
+        others_write(2 * RequestLog::records_max, milliseconds(1));
     }
     now_ = right + seconds(1'200);
     EXPECT_EQ(apply(settling(put_at(now_))).outcome, Outcome::refused);
 }
 
 TEST_F(SerialKeyChanges, AnOutcomeIsUnknownIfALeaderOfAnOlderReleaseTruncatedTheRequestIdHistory) {
-    for (std::size_t i = 0; i <= KeyChanges::records_max; ++i) apply(put_at(now_ + seconds(60)));
+    for (std::size_t i = 0; i <= RequestLog::records_max; ++i) apply(put_at(now_ + seconds(60)));
     const Bytes whole = entry_;
     kit::SerialEntry entry = *kit::open_serial(whole);
     entry.records.remove_prefix(kit::SerialRecord::bytes);

@@ -279,6 +279,27 @@ TEST(WireCodec, AnIncrementAddsATtlOnlyFromProtocol16On) {
     }
 }
 
+TEST(WireCodec, ReasonsAndQuestionsAboutRetriesAreSentOnlyFromProtocol18On) {
+    const Error full = fail(Code::no_space, "full");
+    ReadRequest question{Ref{1}, Epoch{2}, EntryKey{4, TableId{3}, "key"}, false, seconds(1), true, {{7}}, seconds(9)};
+    ReadResponse answer;
+    answer.fault = Fault::of(full, Reason::quota_exceeded);
+    answer.may_have_seen = true;
+    for (const std::uint8_t protocol : {17, 18}) {
+        Bytes asked, answered;
+        Message heard;
+        encode(question, asked, protocol);
+        ASSERT_TRUE(decode(asked, heard, protocol));
+        EXPECT_EQ(std::get<ReadRequest>(heard).request.given(), protocol == 18);
+        EXPECT_EQ(std::get<ReadRequest>(heard).request_age, seconds(protocol == 18 ? 9 : 0));
+        encode(answer, answered, protocol);
+        ASSERT_TRUE(decode(answered, heard, protocol));
+        EXPECT_EQ(std::get<ReadResponse>(heard).fault.reason,
+                  protocol == 18 ? Reason::quota_exceeded : Reason::unknown);
+        EXPECT_EQ(std::get<ReadResponse>(heard).may_have_seen, protocol == 18);
+    }
+}
+
 TEST(WireCodec, WaitTimesForTheSlowLogAreSentOnlyFromProtocol13On) {
     const WriteResponse said{Ref{2}, {}, true, {{WaitCause::disk, NodeId{3}, {}, milliseconds(40)}, milliseconds(41)}};
     for (const std::uint8_t protocol : {12, 13}) {

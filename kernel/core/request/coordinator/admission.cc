@@ -2,22 +2,29 @@
 
 #include "ashlar/plugin.h"
 #include "kit/context.h"
+#include "kit/request_id.h"
 #include "kit/text.h"
 #include "request/coordinator/mirror_rules.h"
 
 namespace ashlar::request {
 namespace {
 
+using wire::Reason;
+
+port::Rejection invalid(Reason reason, std::string detail) {
+    return port::reject(Code::invalid_request, reason, std::move(detail));
+}
+
 /// With a TTL beyond 1,000 years, the expiry time could overflow.
 constexpr Duration ttl_max = seconds(1000LL * 366 * 86'400);
 
-Result<void> admit_expiry(WallTime expires, WallTime now) {
+port::Objection admit_expiry(WallTime expires, WallTime now) {
     const char* const what = expires <= now            ? "that is in the past: this node's clock shows "
                              : expires > now + ttl_max ? "that is more than 1,000 years ahead: this node's clock shows "
                                                        : nullptr;
     if (what == nullptr) return {};
-    return fail(Code::invalid_request,
-                kit::text("expires_us is ", expires.us, ", in microseconds since 1970; ", what, now.us));
+    return invalid(expires <= now ? Reason::already_expired : Reason::general,
+                   kit::text("expires_us is ", expires.us, ", in microseconds since 1970; ", what, now.us));
 }
 
 /// Returns the timestamp for a value that is being restored, which is normally its original one, `written`. Under
@@ -36,45 +43,49 @@ Result<WallTime> admit_written(const AdmissionContext& gate, const tables::Serve
     return written > now + gate.limits.clock_skew ? WallTime{1} : written;
 }
 
-Result<void> admit_touch(const tables::ServedTable& table, Duration touch) {
+port::Objection admit_touch(const tables::ServedTable& table, Duration touch) {
     if (touch.us < 0 || touch > ttl_max)
         return fail(Code::invalid_request, "the touch duration must be between 0 (no touch) and 1,000 years");
     if (table.is_serial())
-        return fail(
-            Code::unsupported,
+        return port::reject(
+            Code::unsupported, Reason::touch_unsupported,
             kit::text(
                 "table '", table.table->name,
                 "' is a serial table and does not support touch: to extend a TTL, write the value again with put_if"));
     if (table.resolver.takes_touches()) return {};
     const std::string which = kit::text("table '", table.table->name, "' (resolver ", table.table->resolver, ") ");
     if (table.resolver.has_operations())
-        return fail(Code::invalid_request, which + "holds CRDTs, which never expire: read the key without touch");
-    return fail(
-        Code::unsupported,
+        return invalid(Reason::touch_unsupported,
+                       which + "holds CRDTs, which never expire: read the key without touch");
+    return port::reject(
+        Code::unsupported, Reason::touch_unsupported,
         which +
             "does not support touch: to extend a TTL, put the value again with the context of the read and a new TTL");
 }
 
 /// Validates a request to a serial table, or one that only a serial table supports.
-Result<void> admit_serial(const tables::ServedTable& table, const port::Request& request) {
+port::Objection admit_serial(const tables::ServedTable& table, const port::Request& request) {
     const std::string& name = table.table->name;
     if (!table.is_serial() && request.call == port::Call::increment)
-        return fail(Code::unsupported,
-                    kit::text("an atomic increment requires a serial table, but table '", name, "' uses the resolver ",
-                              table.table->resolver, "; create one with `ashlar table create NAME --resolver serial`"));
+        return port::reject(
+            Code::unsupported, Reason::not_serial_table,
+            kit::text("an atomic increment requires a serial table, but table '", name, "' uses the resolver ",
+                      table.table->resolver, "; create one with `ashlar table create NAME --resolver serial`"));
     if (!table.is_serial())
-        return fail(Code::unsupported,
-                    kit::text("table '", name, "' (resolver ", table.table->resolver,
-                              ") is not a serial table, so it has no linearizable writes and does not record their "
-                              "outcomes; create one with `ashlar table create NAME --resolver serial`"));
+        return port::reject(
+            Code::unsupported, Reason::not_serial_table,
+            kit::text("table '", name, "' (resolver ", table.table->resolver,
+                      ") is not a serial table, so it has no linearizable writes and does not record their "
+                      "outcomes; create one with `ashlar table create NAME --resolver serial`"));
     if (request.call == port::Call::scan) return {};
     if (request.increment.min > request.increment.max)
         return fail(Code::invalid_request, kit::text("the minimum, ", request.increment.min,
                                                      ", is greater than the maximum, ", request.increment.max));
     if (request.consistency.level != Level::table_default && request.consistency.level != Level::quorum)
-        return fail(Code::invalid_request, kit::text("table '", name,
-                                                     "' is a serial table, so every request needs a majority of the "
-                                                     "replicas: omit the consistency level, or use quorum"));
+        return invalid(Reason::quorum_required,
+                       kit::text("table '", name,
+                                 "' is a serial table, so every request needs a majority of the "
+                                 "replicas: omit the consistency level, or use quorum"));
     if (request.sync != Sync::table_default && request.sync != Sync::always)
         return fail(Code::invalid_request,
                     kit::text("table '", name,
@@ -91,13 +102,17 @@ port::Call call_of_item(port::Call call) {
     return call;
 }
 
-Result<void> admit_sizes(const port::Limits& limits, const port::Item& item) {
+port::Objection admit_sizes(const port::Limits& limits, const port::Item& item, bool is_merged) {
     if (item.key.empty()) return fail(Code::invalid_request, "the key is empty; a key must be at least 1 byte long");
-    std::uint64_t size = std::uint64_t{item.key.size()} + item.value.size();
+    const std::uint64_t size = std::uint64_t{item.key.size()} + item.value.size();
     if (size <= limits.entry_bytes) return {};
-    return fail(Code::invalid_request,
-                kit::text("the key (", item.key.size(), " bytes) and the value (", item.value.size(), " bytes) total ",
-                          size, " bytes, over the limit of ", limits.entry_bytes, " (limits.entry_bytes)"));
+    is_merged = is_merged && item.key.size() <= limits.entry_bytes;
+    if (is_merged && size <= limits.merged_bytes()) return {};
+    return invalid(
+        Reason::entry_too_large,
+        kit::text("the key (", item.key.size(), " bytes) and the value (", item.value.size(), " bytes) total ", size,
+                  " bytes, over the limit of ", is_merged ? limits.merged_bytes() : limits.entry_bytes,
+                  is_merged ? " for a merged value" : "", " (limits.entry_bytes)"));
 }
 
 /// Whether this is a blind put, which has no context, no `overwrite` and no original write time. The context of a read
@@ -137,8 +152,8 @@ Result<void> admit_counter(const AdmissionContext& gate, const Dot& seen, View h
 
 }  // namespace
 
-Result<tables::ServedTable*> admit_request(const AdmissionContext& gate, const port::Turn& turn,
-                                           const port::Request& request) {
+port::Objection admit_request(const AdmissionContext& gate, const port::Turn& turn, const port::Request& request,
+                              const tables::ServedTable* table) {
     if (request.deadline <= turn.now.steady) {
         return fail(Code::timed_out, "the request timed out before it was started and had no effect");
     }
@@ -148,13 +163,12 @@ Result<tables::ServedTable*> admit_request(const AdmissionContext& gate, const p
             "this node has not joined a cluster yet: a new cluster forms once cluster.initial_size nodes are up; "
             "`ashlar status` shows which nodes are missing");
     }
-    tables::ServedTable* table = gate.catalogue.find(request.table);
     if (table == nullptr) {
         return fail(Code::not_found, kit::text("there is no table '", request.table.substr(0, 64),
                                                "'; create it with `ashlar table create`"));
     }
     if (table->is_serial() || request.only_serial || request.call == port::Call::increment)
-        if (auto fits = admit_serial(*table, request); !fits) return fits.error();
+        if (auto why = admit_serial(*table, request)) return why;
     if (request.consistency.level == Level::any && !writes(call_of_item(request.call))) {
         return fail(
             Code::invalid_request,
@@ -162,10 +176,10 @@ Result<tables::ServedTable*> admit_request(const AdmissionContext& gate, const p
             "each_quorum or a number of replicas");
     }
     if (request.items.size() > gate.limits.batch_items) {
-        return fail(Code::invalid_request, kit::text(request.items.size(), " items exceed the batch limit of ",
-                                                     gate.limits.batch_items, " (limits.batch_items)"));
+        return invalid(Reason::request_too_large, kit::text(request.items.size(), " items exceed the batch limit of ",
+                                                            gate.limits.batch_items, " (limits.batch_items)"));
     }
-    return table;
+    return {};
 }
 
 Result<Given> admit_context(const AdmissionContext& gate, const port::Turn& turn, const tables::ServedTable& table,
@@ -200,22 +214,26 @@ Result<bool> doubts_counters(const AdmissionContext& gate, View causal) {
     return known.error();
 }
 
-Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
-                        const port::Request& request, const port::Item& item, Operation& op) {
-    if (auto fits = admit_sizes(gate.limits, item); !fits && !op.read_options.any_key_size)
-        if (!is_whole_crdt(*table.table, request, item)) return fits;
+port::Rejection about_context(const Error& error) {
+    return {error, error.code == Code::invalid_request ? Reason::invalid_context : Reason::general};
+}
+
+port::Objection admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
+                           const port::Request& request, const port::Item& item, Operation& op) {
+    if (auto why = admit_sizes(gate.limits, item, request.is_merged_value); why && !op.read_options.any_key_size)
+        if (!is_whole_crdt(*table.table, request, item)) return why;
     if (item.operation && !is_applied(table, item.value) && table.resolver.has_operations())
         return fail(Code::invalid_request,
                     "the value is not a valid CRDT operation (docs/client_author.md describes the encoding)");
     if (item.operation && !is_applied(table, item.value))
-        return fail(Code::invalid_request,
-                    kit::text("table '", table.table->name, "' (resolver ", table.table->resolver,
-                              ") stores plain values and does not support CRDT operations; create a CRDT table with "
-                              "`ashlar table create NAME --resolver crdt`"));
+        return invalid(Reason::not_crdt_table,
+                       kit::text("table '", table.table->name, "' (resolver ", table.table->resolver,
+                                 ") stores plain values and does not support CRDT operations; create a CRDT table with "
+                                 "`ashlar table create NAME --resolver crdt`"));
     op.call = call_of_item(request.call);
     if (!table.table->blind_puts && is_blind(op.call, item) && !is_applied(table, item.value))
-        return fail(
-            Code::invalid_request,
+        return invalid(
+            Reason::blind_put,
             kit::text("table '", table.table->name,
                       "' does not allow blind puts, which would leave existing values as siblings: pass the context "
                       "from a read to replace the values that were read, or set overwrite to replace all values"));
@@ -235,13 +253,12 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
     op.read_level = by_table && op.call != port::Call::put_if ? table.table->read : op.write_level;
     if (op.writes()) {
         if (table.table->read_only)
-            return fail(Code::invalid_request,
-                        kit::text("table '", table.table->name, "' is read-only. To allow writes: ashlar table alter ",
-                                  table.table->name, " --no-read-only"));
+            return invalid(Reason::read_only, kit::text("table '", table.table->name,
+                                                        "' is read-only. To allow writes: ashlar table alter ",
+                                                        table.table->name, " --no-read-only"));
         if (concerns_mirrors(table, request))
-            if (auto allowed = admit_mirror_write(gate.catalogue, turn.now.wall, *table.table, request, item.key);
-                !allowed)
-                return allowed;
+            if (auto why = admit_mirror_write(gate.catalogue, turn.now.wall, *table.table, request, item.key))
+                return why;
         if (item.lacks_value && op.call != port::Call::remove)
             return fail(Code::invalid_request,
                         "the request has no value: set the field `value`, using zero bytes for an empty value (some "
@@ -257,7 +274,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         op.ttl = item.has_ttl ? item.ttl : table.table->ttl;
         op.expires = item.expires.value_or(WallTime{0});
         if (item.expires) {
-            if (auto lasts = admit_expiry(*item.expires, turn.now.wall); !lasts) return lasts;
+            if (auto why = admit_expiry(*item.expires, turn.now.wall)) return why;
             op.ttl = Duration{op.expires.us - turn.now.wall.us};
         }
         if (item.written) {
@@ -269,23 +286,26 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
             return fail(Code::invalid_request, "the TTL must be between 0 (never expires) and 1,000 years");
         }
         auto given = admit_context(gate, turn, table, item.key, item.has_context ? item.context : View{});
-        if (!given) return given.error();
+        if (!given) return about_context(given.error());
+        op.may_repeat =
+            request.repeated ? op.request.given() : request.omits_repeated && kit::is_marked_as_timed(op.request);
         op.serial.repeated = request.repeated;
         op.serial.increment = request.increment;
-        op.serial.increment.adds_ttl = op.call == port::Call::increment && item.has_ttl && item.ttl.us != 0;
+        op.serial.increment.adds_ttl = request.increment.adds_ttl && item.has_ttl && item.ttl.us != 0;
+        op.serial.copied_until = request.copied_until;
         auto doubted = doubts_counters(gate, table.is_serial() ? View() : given->causal);
-        if (!doubted) return doubted.error();
+        if (!doubted) return about_context(doubted.error());
         op.doubted = *doubted;
         op.seen.assign(given->causal);
         op.stamp = given->stamp;
         if (!given->causal.empty()) op.context = ContextSource::client;
     } else if (item.touch.us != 0 && op.call == port::Call::get) {
-        if (auto fits = admit_touch(table, item.touch); !fits) return fits;
+        if (auto why = admit_touch(table, item.touch)) return why;
         op.touch = item.touch;
         op.sync = request.sync == Sync::table_default ? gate.limits.sync : request.sync;
     }
-    op.serial.shows_removal = request.mirroring.is_follower && request.call == port::Call::multi_get;
-    if (op.doubted || op.reads_first()) {
+    op.shows_removal = request.mirroring.is_follower && request.call == port::Call::multi_get;
+    if (op.doubted || op.reads_first() || op.may_repeat) {
         auto needs = table.placement->needs(op.read_level, op.token);
         if (!needs) return needs.error();
         op.read_needs = std::move(*needs);

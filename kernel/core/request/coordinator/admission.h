@@ -29,18 +29,18 @@ struct AdmissionContext {
     const tables::Health& health;
     tables::HybridClock& stamps;
     const tables::EpochFence& fence;
-    const RecentRequests& taken;  ///< The writes that this node has stored as a replica.
+    RequestMemory& requests;
     tables::PastActors& past;
     access::Guard& guard;
 };
 
-/// Checks the request as a whole: deadline, table, level, number of items.
-Result<tables::ServedTable*> admit_request(const AdmissionContext& gate, const port::Turn& turn,
-                                           const port::Request& request);
+/// Checks the request as a whole: deadline, table, level, number of items. `table` is nullptr if it does not exist.
+port::Objection admit_request(const AdmissionContext& gate, const port::Turn& turn, const port::Request& request,
+                              const tables::ServedTable* table);
 
 /// Checks one key of an admitted request, and copies the client's arguments into `op`.
-Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
-                        const port::Request& request, const port::Item& item, Operation& op);
+port::Objection admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
+                           const port::Request& request, const port::Item& item, Operation& op);
 
 /// Decodes a client's context. Rejects one that is too large, or whose timestamp is ahead by more than the clock skew.
 Result<Given> admit_context(const AdmissionContext& gate, const port::Turn& turn, const tables::ServedTable& table,
@@ -51,6 +51,9 @@ Result<void> admit_counters(const AdmissionContext& gate, View causal, View held
 /// Whether the context claims versions that this node has not heard of. The replicas must then be read first, because a
 /// restarted node creates versions before its gossip has reached everyone. Fails if the claim cannot be true.
 Result<bool> doubts_counters(const AdmissionContext& gate, View causal);
+
+/// Gives an error of one of the three functions above its reason.
+port::Rejection about_context(const Error& error);
 
 /// Whether the write is an operation, such as an increment, that the resolver applies to the stored value. Such a write
 /// would take effect twice if two coordinators applied it.

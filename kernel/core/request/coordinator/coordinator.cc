@@ -43,12 +43,12 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
       replica_(engine, works, syncs, hints, *this),
       ops_(context_, syncs, members, meter, run_id),
       common_protocol_(changes, members),
-      quorum_write_(context_, ops_, replica_, syncs, hints, recent_, meter),
+      quorum_write_(context_, ops_, replica_, syncs, hints, context_.requests.coordinated, meter),
       forwarder_(context_, members, ops_, *this, meter, run_id),
       replies_(context_, ops_, quorum_write_, forwarder_, meter),
       touch_(context_, common_protocol_, replies_, meter),
       writes_(context_, ops_, *this, quorum_write_, forwarder_, replies_, touch_),
-      retries_(context_, *this, engine, recent_, writes_, meter),
+      retries_(context_, *this, engine, writes_, meter),
       versions_(context_, *this, engine, replica_, dots, RecordKeeping(changes, members, context_.limits), forwarder_,
                 retries_, writes_, meter),
       reads_(context_, ops_, *this, replica_, replies_, touch_, retries_, versions_, writes_, meter),
@@ -56,7 +56,7 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
       supervisor_(context_, members, ops_, *this, {reads_, versions_, writes_, scans_, forwarder_}, meter) {}
 
 void Coordinator::begin(const port::Turn& turn) {
-    recent_.begin(turn.now.steady);
+    context_.requests.begin(turn.now.steady);
     early_until_ = turn.now.steady + early_most;
 }
 
@@ -80,42 +80,46 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (ops_.away(turn.now.steady) && context_.catalogue.ring()->members.size() > 1)
         return replies_.refuse(turn, request.ticket, fail(Code::unavailable, std::string(was_away_words)),
                                ops_.slow().answered_at_once(turn, request, true));
-    auto table = admit_request(context_, turn, request);
-    if (!table) {
-        if (table.error().code == Code::not_found && turn.now.steady < early_until_ + catching_up_most &&
+    tables::ServedTable* const table = context_.catalogue.find(request.table);
+    if (auto why = admit_request(context_, turn, request, table)) {
+        if (why->error.code == Code::not_found && turn.now.steady < early_until_ + catching_up_most &&
             knows_of_later_epoch(members_, *context_.catalogue.ring()))
-            table = fail(Code::unavailable,
-                         "this node has just started and has not received the latest table definitions yet");
-        return replies_.refuse(turn, request.ticket, table.error());
+            why = fail(Code::unavailable,
+                       "this node has just started and has not received the latest table definitions yet");
+        return replies_.refuse(turn, request.ticket, *why);
     }
-    if (!context_.guard.lets(request, (*table)->position))
-        if (const auto refusal = context_.guard.judge(turn.now, request, (*table)->position))
+    if (!context_.guard.lets(request, table->position))
+        if (const auto refusal = context_.guard.judge(turn.now, request, table->position))
             return turn.effects.refuse(request.ticket, *refusal);
     if (port::may_wait(request.call)) {
-        if (waiting_calls_ != nullptr) return waiting_calls_->serve(turn, **table, request);
+        if (waiting_calls_ != nullptr) return waiting_calls_->serve(turn, *table, request);
         return replies_.refuse(turn, request.ticket, no_module_for("watches and change feeds"));
     }
-    if ((*table)->is_serial() && request.table == kit::mirror_records_table && record_writes_ != nullptr)
+    if (table->is_serial() && request.table == kit::mirror_records_table && record_writes_ != nullptr)
         if (record_writes_->defers(turn, request)) return;
     if (request.call == port::Call::increment && common_protocol_.get() < wire::protocol_of_increments)
         return replies_.refuse(turn, request.ticket, increments_not_spoken(common_protocol_.get()));
     bool batch = request.call == port::Call::multi_get || request.call == port::Call::multi_put;
-    const port::Table& settings = *(*table)->table;
+    const port::Table& settings = *table->table;
     if (const std::size_t slots = batch ? request.items.size() : 1; !ops_.has_room(settings.id, slots))
         return replies_.refuse(turn, request.ticket, ops_.no_room(settings, slots));
-    if (batch) return begin_batch(turn, **table, request);
+    if (batch) return begin_batch(turn, *table, request);
     Operation& op = ops_.allocate(settings.id, &replies_.client());
     const base::SlotId id = op.id;
-    const auto admitted = request.call == port::Call::scan
-                              ? scans_.admit(turn, **table, request, op)
-                              : admit_item(context_, turn, **table, request, request.item, op);
-    if (!admitted) {
+    if (const auto why = admit(turn, *table, request, op)) {
         ops_.end(id);
-        return replies_.refuse(turn, request.ticket, admitted.error());
+        return replies_.refuse(turn, request.ticket, *why);
     }
     ops_.slow().admit(turn, request, settings, op);
     proceed(turn, id);
     ops_.park(id);
+}
+
+port::Objection Coordinator::admit(const port::Turn& turn, tables::ServedTable& table, const port::Request& request,
+                                   Operation& op) {
+    if (request.call != port::Call::scan) return admit_item(context_, turn, table, request, request.item, op);
+    const auto admitted = scans_.admit(turn, table, request, op);
+    return admitted ? port::Objection() : port::Objection(admitted.error());
 }
 
 void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) {
@@ -124,14 +128,14 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
     for (std::uint32_t i = 0; i < request.items.size(); ++i) {
         Operation& op = ops_.allocate(table.table->id, &replies_.batch());
         const base::SlotId id = op.id;
-        auto admitted = admit_item(context_, turn, table, request, request.items[i], op);
-        if (admitted && op.writes() && op.request.given() && !named.insert(request.items[i].key).second)
-            admitted = fail(Code::invalid_request,
-                            "the key occurs twice in the batch, but a request_id covers only one write per key: send "
-                            "the second write in a separate batch");
-        if (!admitted) {
+        auto why = admit_item(context_, turn, table, request, request.items[i], op);
+        if (!why && op.writes() && op.request.given() && !named.insert(request.items[i].key).second)
+            why = fail(Code::invalid_request,
+                       "the key occurs twice in the batch, but a request_id covers only one write per key: send "
+                       "the second write in a separate batch");
+        if (why) {
             ops_.end(id);
-            replies_.refuse_item(batch, i, admitted.error());
+            replies_.refuse_item(batch, i, *why);
             continue;
         }
         op.batch = batch;
@@ -171,12 +175,9 @@ void Coordinator::begin_internal_read(const port::Turn& turn, const InternalRead
     const base::SlotId id = op.id;
     op.read_options = read.options;
     op.waits.begin(turn.now.steady, Duration{0});
-    const auto admitted = request.call == port::Call::scan
-                              ? scans_.admit(turn, read.table, request, op)
-                              : admit_item(context_, turn, read.table, request, request.item, op);
-    if (!admitted) {
+    if (const auto why = admit(turn, read.table, request, op)) {
         ops_.end(id);
-        return read.listener.failed(read.ticket, admitted.error());
+        return read.listener.failed(read.ticket, why->error);
     }
     proceed(turn, id);
     ops_.park(id);
@@ -195,6 +196,8 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
             return protocol_ != nullptr ? protocol_->route(turn, op, *table)
                                         : refuse(turn, id, no_module_for("serial tables"));
         if (forwarder_.forward(turn, op, *table)) return;
+        // Under last-write-wins, a retry would also replace a write that has not reached this node.
+        if (op.may_repeat && table->resolver.stamps_decide()) op.retry.needs_read = !op.replaces_found();
     }
     if (ops_.wait_for_key(op)) return;
     const bool may_read = !op.forwarding.only_finishes;
@@ -237,11 +240,10 @@ void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& 
     answered(turn, id);
 }
 
-void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const Error& error) {
+void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const port::Rejection& why) {
     Operation& op = ops_.at(id);
-    if (op.scanning.segment.given()) return scans_.end_segment(turn, op, error);
-    op.is_touching() && !op.read_options.writes_back ? touch_.reply(turn, op, false)
-                                                     : op.target->refuse(turn, op, error);
+    if (op.scanning.segment.given()) return scans_.end_segment(turn, op, why.error);
+    op.is_touching() && !op.read_options.writes_back ? touch_.reply(turn, op, false) : op.target->refuse(turn, op, why);
     answered(turn, id);
 }
 

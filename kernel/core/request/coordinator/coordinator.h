@@ -90,11 +90,14 @@ private:
     void begin_internal_read(const port::Turn& turn, const InternalRead& read, port::Request& request);
     void proceed(const port::Turn& turn, base::SlotId id) override;
     void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) override;
-    void refuse(const port::Turn& turn, base::SlotId id, const Error& error) override;
+    void refuse(const port::Turn& turn, base::SlotId id, const port::Rejection& why) override;
     void answered(const port::Turn& turn, base::SlotId id) override;
     void finish(const port::Turn& turn, base::SlotId id) override;
     void read_done(const port::Turn& turn, base::SlotId id, const LocalReadResult& answer) override;
     void write_done(const port::Turn& turn, base::SlotId id, const LocalWriteResult& answer) override;
+    /// Validates a scan or a request for one key, and copies its arguments into `op`.
+    port::Objection admit(const port::Turn& turn, tables::ServedTable& table, const port::Request& request,
+                          Operation& op);
 
     AdmissionContext context_;
     member::Members& members_;
@@ -104,7 +107,6 @@ private:
     MirrorRecordWrites* record_writes_ = nullptr;
     LocalReplica replica_;
     Operations ops_;
-    RecentRequests recent_;
     CommonProtocol common_protocol_;
     QuorumWrite quorum_write_;
     Forwarder forwarder_;

@@ -14,6 +14,13 @@ void fill(wire::ForwardResponse& answer, const port::Achieved& achieved) {
     answer.merged = achieved.merged;
 }
 
+/// An older coordinator gives no reason, so the client's library goes by the message. That node has also added words
+/// that this node adds itself.
+port::Rejection reason_of_older_node(wire::Fault fault) {
+    if (fault.detail.ends_with(may_still_land)) fault.detail.remove_suffix(may_still_land.size());
+    return {fault.error(), wire::Reason::unknown};
+}
+
 }  // namespace
 
 wire::ForwardRequest to_message(const Operation& op) {
@@ -32,6 +39,7 @@ wire::ForwardRequest to_message(const Operation& op) {
     ask.sync = op.sync;
     ask.request = op.request;
     ask.drawn = op.drawn;
+    ask.may_repeat = op.may_repeat;
     ask.read = op.read_level;
     ask.write = op.write_level;
     return ask;
@@ -54,6 +62,7 @@ void from_message(const wire::ForwardRequest& ask, Operation& op) {
     op.sync = ask.sync;
     op.request = ask.request;
     op.drawn = ask.drawn;
+    op.may_repeat = ask.may_repeat;
     op.read_level = ask.read;
     op.write_level = ask.write;
     op.forwarding.only_finishes = ask.again;
@@ -72,7 +81,7 @@ wire::ForwardResponse to_message(const port::Reply& reply) {
 
 wire::ForwardResponse to_message(const port::Failure& failure) {
     wire::ForwardResponse answer;
-    answer.fault = wire::Fault::of(failure.error);
+    answer.fault = wire::Fault::of(failure.error, failure.reason);
     answer.retry_safe = failure.retry_safe;
     answer.landed = failure.may_have_landed ? wire::Landed::maybe : wire::Landed::no;
     fill(answer, failure.achieved);
@@ -96,10 +105,9 @@ port::Achieved achieved_of(const wire::ForwardResponse& answer) {
                           answer.needed,   answer.replicas, answer.epoch,  answer.merged};
 }
 
-Error error_of(const wire::ForwardResponse& answer) {
-    Error error = answer.fault.error();
-    if (View(error.detail).ends_with(may_still_land)) error.detail.resize(error.detail.size() - may_still_land.size());
-    return error;
+port::Rejection rejection_of(const wire::ForwardResponse& answer) {
+    return answer.fault.reason == wire::Reason::unknown ? reason_of_older_node(answer.fault)
+                                                        : port::Rejection(answer.fault.error(), answer.fault.reason);
 }
 
 }  // namespace ashlar::request

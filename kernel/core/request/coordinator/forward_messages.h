@@ -21,6 +21,6 @@ port::Reply reply_of(const wire::ForwardResponse& answer, std::vector<port::Repl
 port::Achieved achieved_of(const wire::ForwardResponse& answer);
 
 /// Returns the response's error without the suffix `may_still_land`, which this node's reply appends again.
-Error error_of(const wire::ForwardResponse& answer);
+port::Rejection rejection_of(const wire::ForwardResponse& answer);
 
 }  // namespace ashlar::request

@@ -214,7 +214,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
         }
     }
     op->quorum.report(achieved_of(answer));
-    if (!answer.fault.none()) return lifecycle_.refuse(turn, id, error_of(answer));
+    if (!answer.fault.none()) return lifecycle_.refuse(turn, id, rejection_of(answer));
     port::Reply reply = reply_of(answer, values_);
     lifecycle_.deliver(turn, id, reply);
 }

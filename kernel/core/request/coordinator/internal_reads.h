@@ -21,7 +21,7 @@ protected:
 
 private:
     void reply(const port::Turn& turn, const Operation& op, port::Reply& reply) final;
-    void refuse(const port::Turn& turn, const Operation& op, const Error& error) final;
+    void refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) final;
 };
 
 struct InternalRead {

@@ -6,14 +6,17 @@
 namespace ashlar::request {
 namespace {
 
-Result<void> admit_mirror(const port::Table& target, const port::Mirroring& mirror, WallTime now) {
+port::Objection admit_mirror(const port::Table& target, const port::Mirroring& mirror, WallTime now) {
     const std::string& name = target.name;
     if (target.promoted)
-        return fail(Code::conflict, kit::text("table '", name, "' was promoted, so no mirror may write to it"));
+        return port::reject(Code::conflict, wire::Reason::mirror_fenced,
+                            kit::text("table '", name, "' was promoted, so no mirror may write to it"));
     if (mirror.is_mirror && mirror.term != target.mirror_term)
-        return fail(Code::conflict, kit::text("table '", name, "' was promoted after this mirror had started"));
+        return port::reject(Code::conflict, wire::Reason::mirror_fenced,
+                            kit::text("table '", name, "' was promoted after this mirror had started"));
     if (mirror.until.us != 0 && mirror.until < now)
-        return fail(Code::conflict, "the mirror's lease had ended when its write arrived");
+        return port::reject(Code::conflict, wire::Reason::mirror_fenced,
+                            "the mirror's lease had ended when its write arrived");
     return {};
 }
 
@@ -25,16 +28,17 @@ const port::Table* target_of_record(tables::Catalogue& catalogue, View key) {
     return target != nullptr ? target->table : nullptr;
 }
 
-Result<void> admit_mirror_write(tables::Catalogue& catalogue, WallTime now, const port::Table& table,
-                                const port::Request& request, View key) {
+port::Objection admit_mirror_write(tables::Catalogue& catalogue, WallTime now, const port::Table& table,
+                                   const port::Request& request, View key) {
     const port::Mirroring& mirror = request.mirroring;
     if (table.name != kit::mirror_records_table) {
         if (mirror.is_mirror) return admit_mirror(table, mirror, now);
-        return fail(Code::invalid_request,
-                    kit::text("table '", table.name,
-                              "' is a mirror target, so only its mirror may write to it. To fail over to it: ashlar "
-                              "table promote ",
-                              table.name));
+        return port::reject(
+            Code::invalid_request, wire::Reason::mirror_target,
+            kit::text("table '", table.name,
+                      "' is a mirror target, so only its mirror may write to it. To fail over to it: ashlar "
+                      "table promote ",
+                      table.name));
     }
     const port::Table* target = target_of_record(catalogue, key);
     if (target == nullptr || request.call == port::Call::remove || request.call == port::Call::settle) return {};

@@ -14,8 +14,8 @@ inline bool concerns_mirrors(const tables::ServedTable& table, const port::Reque
     return table.table->mirror_target || request.mirroring.is_mirror ||
            (table.is_serial() && table.table->name == kit::mirror_records_table);
 }
-Result<void> admit_mirror_write(tables::Catalogue& catalogue, WallTime now, const port::Table& table,
-                                const port::Request& request, View key);
+port::Objection admit_mirror_write(tables::Catalogue& catalogue, WallTime now, const port::Table& table,
+                                   const port::Request& request, View key);
 
 /// Whether the item is a CRDT operation from a mirror. It carries a whole value, so it may exceed limits.entry_bytes.
 bool is_whole_crdt(const port::Table& table, const port::Request& request, const port::Item& item);

@@ -22,7 +22,7 @@
 
 namespace ashlar::request {
 
-/// Ends the error message of every write that may have been applied.
+/// Ends the error message of every write that may have been applied. Nodes before protocol 18 look for these words.
 inline constexpr View may_still_land = "; the write may still land";
 inline constexpr View was_away_words = "this node was paused, so the request may have timed out; try again";
 
@@ -96,6 +96,7 @@ struct OperationHead {
     port::Call call = port::Call::get;
     bool strict = false;          ///< Fallback nodes do not count towards the quorum.
     bool without_values = false;  ///< The reply carries only the causal context.
+    bool shows_removal = false;   ///< The reply distinguishes a removed key from one that was never written.
     bool holds_lock = false;      ///< The operation holds its key's lock (key_locks.h).
     ReadOptions read_options;
 
@@ -128,6 +129,7 @@ struct WriteOptions {
     bool overwrite = false;
     bool drawn = false;    ///< The client gave no request ID, and a node generated one to forward the write.
     bool doubted = false;  ///< The context names versions unknown to this node, so a read must confirm them.
+    bool may_repeat = false;  ///< The client may have sent this write before, and Retries has yet to judge that.
 };
 
 /// The state of each stage of an operation. It is not a union, because later stages use the results of earlier ones.
@@ -159,10 +161,14 @@ struct StageParts {
         base::SlotId segment;
     } scanning;
     struct {
-        bool repeated = false;       ///< An earlier attempt may have been applied.
-        bool shows_removal = false;  ///< The reply's context distinguishes a removed key from one never written.
+        bool repeated = false;  ///< An earlier attempt may have been applied.
         wire::Increment increment = {};
+        WallTime copied_until{0};
     } serial;
+    struct {
+        bool needs_read = false;     ///< The write has a context, but reads first so that the replicas can be asked.
+        bool may_have_seen = false;  ///< A replica remembers the request ID, or may have forgotten it.
+    } retry;
     /// A pause after a replica reported another epoch, or the wait for a serial table's leader.
     struct {
         Instant until = port::never;  ///< When the current stage starts over.
@@ -204,6 +210,7 @@ struct Operation : Buffers, OperationHead, WriteOptions, StageParts, RequestTrac
     }
     /// Whether the request begins with a quorum read.
     bool reads_first() const {
+        if (retry.needs_read) return true;
         if (call == port::Call::put) return overwrite && !has_context();
         return call != port::Call::remove || !has_context();
     }
@@ -214,7 +221,8 @@ struct Operation : Buffers, OperationHead, WriteOptions, StageParts, RequestTrac
     }
     /// Whether the write may proceed although its initial read reached too few replicas. At worst it leaves a sibling.
     bool tolerates_partial_read() const {
-        return replaces_found() && call != port::Call::put_if && (!strict || write_level.level == Level::any);
+        return (replaces_found() || retry.needs_read) && call != port::Call::put_if &&
+               (!strict || write_level.level == Level::any);
     }
     /// Whether a write with the same request ID may already have been applied.
     bool may_be_made() const { return request.given() && (!drawn || forwarding.only_finishes); }

@@ -4,6 +4,7 @@
 
 #include "kit/checksum.h"
 #include "request/coordinator/request_errors.h"
+#include "request/coordinator/retries.h"
 
 namespace ashlar::request {
 namespace {
@@ -73,6 +74,11 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
     // Once an entry has been received, a hash is enough to tell whether another replica holds the same.
     op.asks.back().digest = op.reading.gathered_hash != 0;
     wire::ReadRequest ask{ops_.ref_of(op.id), op.term, key, op.asks.back().digest, op.deadline - turn.now.steady};
+    if (op.may_repeat) {
+        ask.checks_retry = true;
+        ask.request = op.request;
+        ask.request_age = age_of_request(op, turn.now.wall);
+    }
     if (ops_.send(turn, target.node, ask)) return std::nullopt;
     return LocalReadResult{false, not_asked(), {}, false, 0};
 }

@@ -51,6 +51,7 @@ void ReadPhase::hear(const port::Turn& turn, NodeId from, const wire::ReadRespon
     if (op == nullptr || op->stage() != Stage::reading) return;
     ops_.note_response_time(turn, *op, from, answer.waited);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
+    op->retry.may_have_seen = op->retry.may_have_seen || answer.may_have_seen;
     LocalReadResult read{answer.fault.none(), {}, answer.entry, answer.complete, answer.digest, answer.returned};
     if (!read.ok) read.error = ops_.with_node_name(from, answer.fault.error());
     count_response(turn, *op, from, read);
@@ -107,16 +108,18 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
     const bool is_conditional = op.call == port::Call::put_if;
     if (reading != nullptr && (is_conditional || op.may_be_made()) && retries_.match_stored(turn, op, *reading, entry))
         return;
-    if (!is_conditional) {
-        op.writing.found = has_value;
-        op.quorum.drop_requirements();
-    } else if (!condition_holds(op.seen, reading)) {
+    if (is_conditional && !condition_holds(op.seen, reading)) {
         replies_.send_not_stored(turn, op, reading);
         return lifecycle_.answered(turn, op.id);
     }
+    if (op.may_repeat && retries_.refuse_if_in_doubt(turn, op, reading)) return;
+    if (!is_conditional) {
+        op.writing.found = has_value;
+        op.quorum.drop_requirements();
+    }
     // Use the context that was read, so that the write replaces those versions. A put_if does so only if it expects no
     // value. A remove writes a tombstone even for a missing key, so that a running restore cannot bring a value back.
-    if (reading != nullptr && (!is_conditional || saw_nothing(op.seen))) {
+    if (reading != nullptr && (is_conditional ? saw_nothing(op.seen) : !op.retry.needs_read)) {
         op.seen.assign(reading->context);
         if (!op.has_context()) op.context = ContextSource::read;
     }
@@ -129,7 +132,7 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
 void ReadPhase::confirm_context(const port::Turn& turn, Operation& op, const Reading* reading) {
     const View held = reading == nullptr ? View{} : View(reading->context);
     if (auto proven = admit_counters(context_, op.seen, held); !proven)
-        return lifecycle_.refuse(turn, op.id, proven.error());
+        return lifecycle_.refuse(turn, op.id, about_context(proven.error()));
     op.doubted = false;
     const base::SlotId id = ops_.rename(op.id);
     lifecycle_.proceed(turn, id);

@@ -11,17 +11,8 @@
 namespace ashlar::request {
 namespace {
 
-/// How long an overloaded node asks clients to wait, which is enough for a flush or a few syncs to make room.
-constexpr Duration overloaded_pause = milliseconds(100);
 /// The results of one multi_get may be as large as this many scan pages.
 constexpr std::size_t batch_pages = 4;
-
-port::Failure plain_failure(const Error& error) {
-    port::Failure failure;
-    failure.error = error;
-    if (error.code == Code::overloaded) failure.retry_after = overloaded_pause;
-    return failure;
-}
 
 }  // namespace
 
@@ -51,16 +42,18 @@ bool Replies::retry_safe(const Operation& op) const {
 }
 
 /// Extends the error with the number of replicas that responded, and with whether the write may have been applied.
-port::Failure Replies::failure_of(const Operation& op, const Error& error) const {
-    port::Failure failure = plain_failure(error);
-    failure.retry_safe = retry_safe(op);
-    failure.may_have_landed = op.writing.applied;
+port::Failure Replies::failure_of(const Operation& op, const port::Rejection& why) const {
+    port::Failure failure(why);
+    const bool is_unknown = why.reason == wire::Reason::outcome_unknown;
+    failure.retry_safe = retry_safe(op) && !is_unknown;
+    failure.may_have_landed = op.writing.applied || is_unknown;
     failure.achieved = achieved(op);
     const auto lack = op.quorum.lack();
-    if (error.code == Code::unavailable && lack && lack->can < lack->must)
+    if (why.error.code == Code::unavailable && lack && lack->can < lack->must)
         failure.error.detail +=
             kit::text(": ", lack->must, " required", lack->place(), ", ", lack->can, " of ", lack->of, " available");
-    if (op.writing.applied) failure.error.detail.append(may_still_land);
+    // The node that has forwarded a write adds these words itself.
+    if (op.writing.applied && op.target != &origin_) failure.error.detail.append(may_still_land);
     return failure;
 }
 
@@ -92,6 +85,7 @@ void Replies::send_found(const port::Turn& turn, const Operation& op, const Read
     reply.item.values = values_;
     reply.item.context = reply_context_;
     reply.found = !values_.empty();
+    if (op.shows_removal && reading != nullptr && !reply.found) reply.item.removed = tables::latest_of(*reading);
     op.target->reply(turn, op, reply);
 }
 
@@ -123,9 +117,9 @@ inline void Replies::complete(const port::Turn& turn, const Operation& op, port:
     ops_.timings().client(turn.now.steady - op.began, op.writes() ? Kind::write : Kind::read);
 }
 
-port::Failure Replies::refusal_of(const Operation& op, const Error& error) {
+port::Failure Replies::refusal_of(const Operation& op, const port::Rejection& why) {
     refusals_.add();
-    return failure_of(op, error);
+    return failure_of(op, why);
 }
 
 void Replies::ToClient::reply(const port::Turn& turn, const Operation& op, port::Reply& reply) {
@@ -135,8 +129,8 @@ void Replies::ToClient::reply(const port::Turn& turn, const Operation& op, port:
     turn.effects.reply(op.ticket, reply);
 }
 
-void Replies::ToClient::refuse(const port::Turn& turn, const Operation& op, const Error& error) {
-    port::Failure failure = replies.refusal_of(op, error);
+void Replies::ToClient::refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) {
+    port::Failure failure = replies.refusal_of(op, why);
     failure.achieved.timing = replies.ops_.slow().answered(turn, op, true);
     turn.effects.refuse(op.ticket, failure);
 }
@@ -147,9 +141,9 @@ void Replies::ToBatch::reply(const port::Turn& turn, const Operation& op, port::
     replies.count_answer(turn, op);
 }
 
-void Replies::ToBatch::refuse(const port::Turn& turn, const Operation& op, const Error& error) {
+void Replies::ToBatch::refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) {
     OwnedAnswer& kept = replies.batches_.at(op.batch).answers[op.place];
-    kept.failure = replies.refusal_of(op, error);
+    kept.failure = replies.refusal_of(op, why);
     kept.achieved = kept.failure->achieved;
     replies.count_answer(turn, op);
 }
@@ -159,20 +153,21 @@ void Replies::ToOrigin::reply(const port::Turn& turn, const Operation& op, port:
     replies.forwarder_.answer(turn, op, reply);
 }
 
-void Replies::ToOrigin::refuse(const port::Turn& turn, const Operation& op, const Error& error) {
-    replies.forwarder_.refuse(turn, op, replies.refusal_of(op, error));
+void Replies::ToOrigin::refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) {
+    replies.forwarder_.refuse(turn, op, replies.refusal_of(op, why));
 }
 
 void ReadListener::reply(const port::Turn&, const Operation& op, port::Reply& reply) {
     found(op.ticket, reply.item);
 }
 
-void ReadListener::refuse(const port::Turn&, const Operation& op, const Error& error) {
-    failed(op.ticket, error);
+void ReadListener::refuse(const port::Turn&, const Operation& op, const port::Rejection& why) {
+    failed(op.ticket, why.error);
 }
 
-void Replies::refuse(const port::Turn& turn, port::Ticket ticket, const Error& error, const port::Timing* timing) {
-    port::Failure failure = plain_failure(error);
+void Replies::refuse(const port::Turn& turn, port::Ticket ticket, const port::Rejection& why,
+                     const port::Timing* timing) {
+    port::Failure failure(why);
     failure.achieved.timing = timing;
     failure.achieved.epoch = context_.catalogue.ring()->epoch;
     refusals_.add();
@@ -193,9 +188,9 @@ base::SlotId Replies::begin_batch(const port::Turn& turn, const port::Table& tab
     return id;
 }
 
-void Replies::refuse_item(base::SlotId batch, std::uint32_t place, const Error& error) {
+void Replies::refuse_item(base::SlotId batch, std::uint32_t place, const port::Rejection& why) {
     Batch& whole = batches_.at(batch);
-    whole.answers[place].failure = plain_failure(error);
+    whole.answers[place].failure = port::Failure(why);
     --whole.left;
 }
 
@@ -203,10 +198,12 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
     Batch& batch = batches_.at(op.batch);
     OwnedAnswer& kept = batch.answers[op.place];
     kept.achieved = item.achieved;
+    kept.removed = item.removed;
     std::size_t bytes = item.context.size();
     for (const port::ReplyVersion& version : item.values) bytes += version.value.size();
     if (batch.bytes + bytes > batch_pages * context_.limits.page_bytes) {
-        kept.failure = failure_of(op, fail(Code::overloaded, "the response is too large: request fewer keys at once"));
+        kept.failure = failure_of(op, port::reject(Code::overloaded, wire::Reason::response_too_large,
+                                                   "the response is too large: request fewer keys at once"));
         return;
     }
     batch.bytes += bytes;

@@ -36,31 +36,32 @@ public:
     void send_written(const port::Turn& turn, const Operation& op);
     void send_not_stored(const port::Turn& turn, const Operation& op, const Reading* reading);
     /// Rejects a request that was not admitted.
-    void refuse(const port::Turn& turn, port::Ticket ticket, const Error& error, const port::Timing* timing = nullptr);
+    void refuse(const port::Turn& turn, port::Ticket ticket, const port::Rejection& why,
+                const port::Timing* timing = nullptr);
 
     // A batch is answered once all_begun() has been called and every item has its result.
     base::SlotId begin_batch(const port::Turn& turn, const port::Table& table, const port::Request& request);
     /// Rejects an item that was not admitted.
-    void refuse_item(base::SlotId batch, std::uint32_t place, const Error& error);
+    void refuse_item(base::SlotId batch, std::uint32_t place, const port::Rejection& why);
     void all_begun(const port::Turn& turn, base::SlotId batch, const port::Request& request);
 
 private:
     struct ToClient final : ReplyTarget {
         explicit ToClient(Replies& owner) : replies(owner) {}
         void reply(const port::Turn& turn, const Operation& op, port::Reply& reply) override;
-        void refuse(const port::Turn& turn, const Operation& op, const Error& error) override;
+        void refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) override;
         Replies& replies;
     };
     struct ToBatch final : ReplyTarget {
         explicit ToBatch(Replies& owner) : replies(owner) {}
         void reply(const port::Turn& turn, const Operation& op, port::Reply& reply) override;
-        void refuse(const port::Turn& turn, const Operation& op, const Error& error) override;
+        void refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) override;
         Replies& replies;
     };
     struct ToOrigin final : ReplyTarget {
         explicit ToOrigin(Replies& owner) : replies(owner) {}
         void reply(const port::Turn& turn, const Operation& op, port::Reply& reply) override;
-        void refuse(const port::Turn& turn, const Operation& op, const Error& error) override;
+        void refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) override;
         Replies& replies;
     };
 
@@ -68,8 +69,8 @@ private:
     void complete(const port::Turn& turn, const Operation& op, port::Reply& reply);
     bool retry_safe(const Operation& op) const;
     /// Counts the refusal, and returns its description.
-    port::Failure refusal_of(const Operation& op, const Error& error);
-    port::Failure failure_of(const Operation& op, const Error& error) const;
+    port::Failure refusal_of(const Operation& op, const port::Rejection& why);
+    port::Failure failure_of(const Operation& op, const port::Rejection& why) const;
     port::Achieved achieved(const Operation& op) const;
     void write_context(const Operation& op, const Reading* reading);
     void add_to_batch(const Operation& op, const port::ReplyItem& item);

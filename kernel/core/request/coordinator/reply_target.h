@@ -22,7 +22,7 @@ struct ScanPlace {
 class ReplyTarget {
 public:
     virtual void reply(const port::Turn& turn, const Operation& op, port::Reply& reply) = 0;
-    virtual void refuse(const port::Turn& turn, const Operation& op, const Error& error) = 0;
+    virtual void refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) = 0;
     /// Replaces reply() for a scan with ReadOptions::lists_keys. The scan continues at `next`, unless it has reached
     /// the end of the table.
     virtual void listed(port::Ticket ticket, std::span<const ScanPlace> keys, std::optional<ScanPlace> next) {

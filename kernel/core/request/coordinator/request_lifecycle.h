@@ -14,7 +14,7 @@ public:
     virtual void proceed(const port::Turn& turn, base::SlotId id) = 0;
     /// Sends the reply or the error, and then calls answered().
     virtual void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) = 0;
-    virtual void refuse(const port::Turn& turn, base::SlotId id, const Error& error) = 0;
+    virtual void refuse(const port::Turn& turn, base::SlotId id, const port::Rejection& why) = 0;
     /// Ends an operation whose client has its reply, unless it is a write that still waits for replicas.
     virtual void answered(const port::Turn& turn, base::SlotId id) = 0;
     /// Ends the operation unconditionally, and stores hints for the replicas that lack its write.

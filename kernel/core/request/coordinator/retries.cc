@@ -4,6 +4,8 @@
 
 #include "kit/context.h"
 #include "kit/entry.h"
+#include "kit/request_id.h"
+#include "kit/text.h"
 #include "request/coordinator/request_errors.h"
 #include "request/versions/client_context.h"
 
@@ -21,38 +23,50 @@ bool is_recorded(const Operation& op, View entry) {
                                           tables::fingerprint_of(op.request, op.call == port::Call::remove, op.value));
 }
 
-Error id_reused() {
-    return fail(Code::invalid_request,
-                "this request_id was already used for a different write to this key: use a new ID for each write");
+port::Rejection id_reused() {
+    return {wire::request_id_reused.error(), wire::request_id_reused.reason};
+}
+
+/// Returns the latest time that any clock gave to the write of this version.
+WallTime latest_time_of(const Version& version) {
+    return kit::is_marked_as_timed(version.request) ? std::max(version.wall, kit::time_of(version.request))
+                                                    : version.wall;
 }
 
 }  // namespace
 
+Duration age_of_request(const Operation& op, WallTime now) {
+    return Duration{std::max<std::int64_t>(now.us - kit::creation_time(op.request, now).value_or(WallTime{0}).us, 0)};
+}
+
 Retries::Retries(const AdmissionContext& context, RequestLifecycle& lifecycle, const StorageEngine& engine,
-                 RecentRequests& recent, WritePhase& writes, Meter& meter)
+                 WritePhase& writes, Meter& meter)
     : context_(context),
       lifecycle_(lifecycle),
       engine_(engine),
-      recent_(recent),
       writes_(writes),
       recognised_(meter.metric("ashlar_recognised_retries_total",
                                "Retried writes that were recognised by their request ID and not applied again.",
-                               "request_retries_recognised")) {}
+                               "request_retries_recognised")),
+      in_doubt_(meter.metric(
+          "ashlar_retries_in_doubt_total",
+          "Writes that were rejected because they may have been retries that would undo a later write.")) {}
 
 bool Retries::is_only_replica(const Operation& op) const {
     return context_.catalogue.at(op.table).placement->writers(op.token).nodes.size() == 1;
 }
 
 Retries::Match Retries::match_recent(const port::Turn& turn, Operation& op) {
-    const RecentRequests::Outcome* outcome = recent_.find(name_of(op));
+    const RecentRequests::Outcome* outcome = context_.requests.coordinated.find(name_of(op));
     const bool made_here = outcome != nullptr;
-    if (!made_here) outcome = context_.taken.find(name_of(op));
+    if (!made_here) outcome = context_.requests.replicated.find(name_of(op));
     if (outcome == nullptr || context_.catalogue.find(op.table) == nullptr) return Match::none;
     if (outcome->what != what_of(op)) {
         lifecycle_.refuse(turn, op.id, id_reused());
         return Match::handled;
     }
     recognised_.add();
+    op.may_repeat = false;
     op.writing.made = outcome->dot;
     if (made_here)
         op.written.assign(outcome->context);
@@ -87,6 +101,7 @@ bool Retries::match_stored(const port::Turn& turn, Operation& op, const Reading&
         return false;
     }
     recognised_.add();
+    op.may_repeat = false;
     op.writing.found = op.call == port::Call::remove;
     is_only_replica(op) ? writes_.confirm(turn, op, engine_.applied()) : writes_.begin(turn, op, held);
     return true;
@@ -117,6 +132,58 @@ void Retries::finish_forwarded(const port::Turn& turn, Operation& op, View held)
         if (match_stored(turn, op, reading_, held)) return;
     }
     lifecycle_.refuse(turn, op.id, fail(Code::unavailable, "this node has not received the write"));
+}
+
+bool Retries::refuse_if_in_doubt(const port::Turn& turn, Operation& op, const Reading* reading) {
+    op.may_repeat = false;
+    const Duration age = age_of_request(op, turn.now.wall);
+    // The replicas that a read could not reach may be the ones that have seen the first attempt.
+    const port::Achieved read = op.quorum.achieved();
+    const bool is_partial = op.stage() == Stage::deciding && read.owners < read.needed;
+    const bool is_new = !is_partial && !op.retry.may_have_seen &&
+                        !context_.requests.may_have_seen(name_of(op), Instant{turn.now.steady.us - age.us});
+    if (is_new || !could_undo_later_write(turn.now.wall, op, reading)) return false;
+    in_doubt_.add();
+    const std::string created = kit::creation_time(op.request, turn.now.wall)
+                                    ? kit::text("was created ", age.us / 1000, " ms ago by this node's clock")
+                                    : "does not begin with a timestamp";
+    lifecycle_.refuse(
+        turn, op.id,
+        port::reject(Code::invalid_request, wire::Reason::outcome_unknown,
+                     kit::text("the nodes cannot tell whether an earlier attempt with this request_id was applied, and "
+                               "applying it again could undo a later write. The ID ",
+                               created, ". Read the key, and use a new ID if the write is still needed")));
+    return true;
+}
+
+bool Retries::holds_back(const port::Turn& turn, Operation& op, const Reading* reading) {
+    // A CRDT operation is retried only at its coordinator, so the other replicas need not be asked.
+    if (is_operation(context_.catalogue.at(op.table), op)) return refuse_if_in_doubt(turn, op, reading);
+    if (!could_undo_later_write(turn.now.wall, op, reading)) return false;
+    op.retry.needs_read = true;
+    lifecycle_.proceed(turn, op.id);
+    return true;
+}
+
+/// A first attempt that took effect has left its own version or a later one, until the key's tombstones are purged.
+/// Without such a version, the write is as good as new.
+bool Retries::could_undo_later_write(WallTime now, const Operation& op, const Reading* reading) const {
+    const tables::ServedTable& table = context_.catalogue.at(op.table);
+    const bool is_remove = op.call == port::Call::remove;
+    // A restored value keeps its place among the other writes, because it has its original timestamp.
+    if (op.written_at.us != 0 && (table.resolver.stamps_decide() || !op.replaces_found())) return false;
+    const WallTime since{kit::creation_time(op.request, now).value_or(WallTime{0}).us - clock_tolerance.us};
+    if (reading == nullptr)
+        return !is_remove && since <= std::max(WallTime{now.us - context_.limits.tombstone_grace.us},
+                                               context_.catalogue.tombstones_from());
+    const bool has_value = reading->values > 0;
+    // An increment replaces nothing, and a write with a context only adds a sibling or brings a removed key back.
+    const bool replaces = is_operation(table, op) ? !has_value || reading->versions.front().value_kind != "counter"
+                                                  : op.replaces_found() || table.resolver.stamps_decide();
+    if (!replaces && (has_value || is_remove)) return false;
+    return std::ranges::any_of(reading->versions, [&](const Version& version) {
+        return since <= latest_time_of(version) && (op.seen.empty() || !kit::context_holds(op.seen, version.dot));
+    });
 }
 
 /// Whether the stored entry `held` still contains the write's first attempt. A damaged block, a hint delivery or a

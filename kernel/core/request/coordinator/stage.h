@@ -30,9 +30,10 @@ enum class Stage : std::uint8_t {
 [[gnu::always_inline]] constexpr bool may_follow(Stage from, Stage to) {
     using enum Stage;
     const bool starts = from == admitted || from == queued;
-    // A request is routed again after a read has confirmed its context, or after the ring changed during forwarding.
-    const bool is_routed = starts || from == deciding || from == forwarded;
-    const bool makes_version = is_routed || from == looking_up || from == resending || from == writing;
+    // A request is routed again after a read has confirmed its context, after the ring changed during forwarding, or
+    // after its lookup has shown that the replicas must be asked about an earlier attempt.
+    const bool is_routed = starts || from == deciding || from == forwarded || from == looking_up;
+    const bool makes_version = is_routed || from == resending || from == writing;
     switch (to) {
         case admitted:
             return from == awaiting_start;

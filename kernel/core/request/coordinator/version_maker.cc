@@ -5,6 +5,7 @@
 #include "ashlar/plugin.h"
 #include "kit/context.h"
 #include "kit/entry.h"
+#include "kit/request_id.h"
 #include "kit/text.h"
 #include "request/coordinator/request_errors.h"
 #include "request/versions/client_context.h"
@@ -18,6 +19,19 @@ namespace {
 constexpr std::uint32_t unseen_puts_most = 15;
 /// The space that an entry needs for its key, its context and the metadata of its versions.
 constexpr std::uint64_t entry_head_room = 64 * 1024;
+/// A request record is dated at most this far ahead, because until then it takes the place of other writes' records.
+constexpr Duration record_lead_most = seconds(3600);
+
+constexpr View siblings_advice = ": read the key, then write it with the returned context";
+
+/// Checks that an entry of this size, which has the siblings in `reading`, can still be sent between nodes.
+port::Objection admit_size(const Reading& reading, std::size_t bytes) {
+    if (bytes + entry_head_room <= wire::entry_bytes_max) return {};
+    return port::reject(Code::invalid_request, wire::Reason::siblings_too_large,
+                        kit::text("the key has ", reading.values, " siblings totalling ", bytes,
+                                  " bytes with this value, over the limit of ", wire::entry_bytes_max,
+                                  " bytes that can be sent between nodes", siblings_advice));
+}
 
 Change change_of(const Operation& op, const Now& now) {
     Change change;
@@ -112,6 +126,7 @@ VersionMaker::Lookup VersionMaker::lookup_for(const port::Turn& turn, const Oper
     if (context_.catalogue.usage().is_full(*table.table)) return Lookup::required;
     // The stored version may have a timestamp from the future, which the new version must exceed.
     if (table.resolver.stamps_decide() && context_.stamps.knows_stamps_ahead(turn.now.wall)) return Lookup::required;
+    if (op.may_repeat || op.value.size() > context_.limits.entry_bytes) return Lookup::required;
     // No lookup is needed if the context says what the put replaces, and the put cannot be a retry.
     if (op.has_context() && !op.may_be_made()) return Lookup::none;
     if (op.may_be_made() && retries_.may_have_forgotten(turn.now.steady)) return Lookup::required;
@@ -161,27 +176,24 @@ void VersionMaker::observe_stamps(const port::Turn& turn, Operation& op, const t
 }
 
 /// For a table that is over its quota, rejects the new entry `made` if it would make its key take up more space.
-Result<void> VersionMaker::admit_to_full_table(const tables::ServedTable& table, View stored, View made, WallTime now) {
+port::Objection VersionMaker::admit_to_full_table(const tables::ServedTable& table, View stored, View made,
+                                                  WallTime now) {
     const auto joined = stored.empty() ? Result<Bytes>(Bytes(made)) : table.resolver.resolver->join(stored, made);
     if (!joined) return joined.error();
     if (tables::counted_bytes_in(*joined, now) <= tables::counted_bytes_in(stored, now)) return {};
     over_quota_.add();
-    return context_.catalogue.usage().refusal(*table.table);
+    return port::Rejection(context_.catalogue.usage().refusal(*table.table), wire::Reason::quota_exceeded);
 }
 
 /// Checks that the key has room for the sibling that a blind write adds.
-Result<void> VersionMaker::admit_sibling(const Operation& op, const Reading& reading, View held) {
+port::Objection VersionMaker::admit_sibling(const Operation& op, const Reading& reading, View held) {
     const bool is_crowded = reading.values + 1 >= context_.limits.siblings_warn;
     if (is_crowded) crowded_.note(op.table, op.key);
-    constexpr View advice = ": read the key, then write it with the returned context";
     if (reading.values >= context_.limits.siblings_refuse)
-        return fail(Code::invalid_request,
-                    kit::text("the key has ", reading.values, " siblings, and the limit is ",
-                              context_.limits.siblings_refuse, " (limits.siblings_refuse)", advice));
-    if (held.size() + op.value.size() + entry_head_room > wire::entry_bytes_max)
-        return fail(Code::invalid_request, kit::text("the key has ", reading.values, " siblings totalling ",
-                                                     held.size(), " bytes, over the limit of ", wire::entry_bytes_max,
-                                                     " bytes that can be sent between nodes", advice));
+        return port::reject(Code::invalid_request, wire::Reason::too_many_siblings,
+                            kit::text("the key has ", reading.values, " siblings, and the limit is ",
+                                      context_.limits.siblings_refuse, " (limits.siblings_refuse)", siblings_advice));
+    if (auto why = admit_size(reading, held.size() + op.value.size())) return why;
     if (is_crowded) siblings_warned_.add();
     return {};
 }
@@ -201,24 +213,27 @@ Change VersionMaker::stamped_change(const port::Turn& turn, Operation& op, const
     return change;
 }
 
-/// Decides whether the entry stores the request ID, to recognise late duplicates. Last-write-wins tables need none,
-/// since a duplicate loses by its timestamp. CRDT operations get none, since they are merged into the value.
+/// Decides whether the entry stores the request ID, to recognise late duplicates. Last-write-wins tables and standalone
+/// nodes need that only for an ID from a fast clock, whose time does not show which writes came later. Its record stays
+/// until that time has passed. CRDT operations get no record, since they are merged into the value.
 tables::Recording VersionMaker::recording_of(const port::Turn& turn, const Operation& op, tables::ServedTable& table,
                                              const Held* held) {
     tables::Recording out;
-    out.adds = op.has_client_id() && !table.resolver.stamps_decide() && records_.is_on(turn.now.steady) &&
-               !is_operation(table, op);
-    if (out.adds) {
-        out.now = turn.now.wall;
-        out.in_doubt = records_.is_in_doubt(turn.now.steady, table.placement->writers(op.token));
+    if (op.has_client_id()) {
+        const WallTime now = turn.now.wall, created = kit::time_of(op.request);
+        const bool is_ahead = created > now + Retries::clock_tolerance && kit::creation_time(op.request, now);
+        out.now = is_ahead ? std::min(created, now + record_lead_most) : now;
+        out.adds = (is_ahead || !table.resolver.stamps_decide()) && records_.is_on(turn.now.steady, is_ahead) &&
+                   !is_operation(table, op);
     }
+    if (out.adds) out.in_doubt = records_.is_in_doubt(turn.now.steady, table.placement->writers(op.token));
     if (held != nullptr && op.lookup.past && kit::has_records(held->entry)) out.horizon = records_.horizon(turn.now);
     return out;
 }
 
 /// Creates the new version and starts the write phase. `held` is nullptr if this node's entry was not looked up.
 void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held) {
-    const auto refuse = [&](const Error& error) { lifecycle_.refuse(turn, op.id, error); };
+    const auto refuse = [&](const port::Rejection& why) { lifecycle_.refuse(turn, op.id, why); };
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return refuse(table_dropped());
     const tables::DeduplicatingResolver& resolver = *table->resolver.resolver;
@@ -231,15 +246,17 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
                            "versions to number a new one; try again"));
     const View stored = held != nullptr ? held->entry : View{};
     bool has_seen_own = held != nullptr && context_.catalogue.is_read_here(*table, op.token);
+    const Reading* found = nullptr;
     if (!stored.empty() && (held->reading != nullptr || !has_seen_all(op, *table, stored))) {
         if (held->reading == nullptr)
             if (auto opened = resolver.read(stored, turn.now.wall, reading_); !opened) return refuse(opened.error());
         const Reading& reading = held->reading != nullptr ? *held->reading : reading_;
+        found = &reading;
         if (retries_.match_stored(turn, op, reading, stored)) return;
         observe_stamps(turn, op, *table, reading);
         // A put with a context is always admitted, because it is the way to repair a key with too many siblings.
         if (saw_nothing(op.seen) && !table->resolver.stamps_decide())
-            if (auto admitted = admit_sibling(op, reading, stored); !admitted) return refuse(admitted.error());
+            if (auto why = admit_sibling(op, reading, stored)) return refuse(*why);
         if (is_outdated(op, *table, reading)) {
             // The value being restored is older than the stored entry, which is therefore replicated instead.
             op.writing.made = reading.versions.front().dot;
@@ -263,8 +280,14 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
         change.past = *op.lookup.past;
     auto entry = resolver.update(stored, change, recording_of(turn, op, *table, held));
     if (!entry) return refuse(entry.error());
+    // The resolver leaves the entry as it is if it recognises the retry of a CRDT operation.
+    if (op.may_repeat && kit::without_records(*entry) != kit::without_records(stored))
+        if (retries_.holds_back(turn, op, found)) return;
+    // Concurrent writes of merged values would soon exceed the size that can be sent between nodes.
+    if (found != nullptr && op.value.size() > context_.limits.entry_bytes)
+        if (auto why = admit_size(*found, entry->size())) return refuse(*why);
     if (context_.catalogue.usage().is_full(*table->table) && !change.remove)
-        if (auto fits = admit_to_full_table(*table, stored, *entry, turn.now.wall); !fits) return refuse(fits.error());
+        if (auto why = admit_to_full_table(*table, stored, *entry, turn.now.wall)) return refuse(*why);
     if (per_key) {
         if (auto opened = resolver.read(*entry, turn.now.wall, reading_); !opened) return refuse(opened.error());
         dot = newest_of(dot.actor, reading_);
@@ -272,6 +295,7 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
     note_sum(*table, turn.now.wall, *entry, reading_, op);
     context_after(op.seen, dot, has_seen_own, after_, op.written);
     op.writing.made = dot;
+    op.may_repeat = false;
     writes_.begin(turn, op, *entry);
 }
 

@@ -38,8 +38,8 @@ private:
     void note_lookup(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     void look_up(const port::Turn& turn, Operation& op, Lookup lookup);
     void make(const port::Turn& turn, Operation& op, const Held* held);
-    Result<void> admit_to_full_table(const tables::ServedTable& table, View stored, View made, WallTime now);
-    Result<void> admit_sibling(const Operation& op, const Reading& reading, View held);
+    port::Objection admit_to_full_table(const tables::ServedTable& table, View stored, View made, WallTime now);
+    port::Objection admit_sibling(const Operation& op, const Reading& reading, View held);
     Change stamped_change(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     tables::Recording recording_of(const port::Turn& turn, const Operation& op, tables::ServedTable& table,
                                    const Held* held);

@@ -34,7 +34,7 @@ bool has_request_ids(View entry) {
 
 ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFence& fence, StorageEngine& engine,
                              port::Works& works, tables::GroupCommit& syncs, member::Members& members,
-                             tables::HintStore& hints, tables::HybridClock& stamps, RecentRequests& taken,
+                             tables::HintStore& hints, tables::HybridClock& stamps, RequestMemory& requests,
                              const port::Limits& limits, Meter& meter)
     : catalogue_(catalogue),
       fence_(fence),
@@ -42,7 +42,7 @@ ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFe
       works_(works),
       members_(members),
       entries_(catalogue, stamps),
-      taken_(taken),
+      requests_(requests),
       limits_(limits),
       served_(meter.metric(R"(ashlar_replica_requests_total{result="ok"})",
                            "Requests from other nodes to this replica, by result.", "replica_asks_served")),
@@ -91,11 +91,15 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ReadRe
         return send_to_peer(turn, from, port::Channel::link, answer);
     }
     base::SlotId id = remember(turn, Kind::read, ask.key.table, from, ask.ref, ask.left);
-    asked_.at(id).digest = ask.digest;
+    Asked& asked = asked_.at(id);
+    asked.digest = ask.digest;
+    if (ask.checks_retry)
+        asked.may_have_seen = requests_.may_have_seen({ask.request, ask.key.table, kit::hash64(ask.key.key)},
+                                                      Instant{turn.now.steady.us - ask.request_age.us});
     const bool complete = catalogue_.answers_for(**table, TokenRange{ask.key.token, ask.key.token});
     catalogue_.loads().read(ask.key);
     if (auto answer =
-            replica_.read(turn, LocalRead{id, ask.key, true, complete, asked_.at(id).until, catalogue_.stands_aside()}))
+            replica_.read(turn, LocalRead{id, ask.key, true, complete, asked.until, catalogue_.stands_aside()}))
         read_done(turn, id, *answer);
 }
 
@@ -127,7 +131,8 @@ void ReplicaServer::keep(const port::Turn& turn, const tables::ServedTable& tabl
 void ReplicaServer::remember_request_ids(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key,
                                          View entry) {
     const tables::LoadedResolver& resolver = table.resolver;
-    if (resolver.has_operations() || !has_request_ids(entry)) return;
+    // A CRDT operation is retried only at its coordinator. The other writes of such a table have request records.
+    if ((resolver.has_operations() && !kit::has_records(entry)) || !has_request_ids(entry)) return;
     // Under last-write-wins, EntryCheck has already decoded the entry.
     Reading& reading = entries_.reading();
     if (!resolver.stamps_decide() && !resolver.resolver->read(entry, turn.now.wall, reading)) return;
@@ -135,9 +140,12 @@ void ReplicaServer::remember_request_ids(const port::Turn& turn, const tables::S
         const bool is_value = version.kind == VersionKind::value;
         const bool has_expired = !is_value && version.expires.us != 0;
         if (!version.request.given() || is_drawn(version.request) || has_expired) continue;
+        if (resolver.has_operations() &&
+            !tables::RequestRecords(entry).has(tables::fingerprint_of(version.request, !is_value, version.value)))
+            continue;
         const std::uint64_t what = is_value ? kit::hash64(version.value) : RecentRequests::removal;
-        taken_.add(RecentRequests::Name{version.request, key.table, kit::hash64(key.key)},
-                   {0, version.dot, {}, true, version.wall, what}, turn.now.steady);
+        requests_.replicated.add(RecentRequests::Name{version.request, key.table, kit::hash64(key.key)},
+                                 {0, version.dot, {}, true, version.wall, what}, turn.now.steady);
     }
 }
 
@@ -262,6 +270,7 @@ void ReplicaServer::read_done(const port::Turn& turn, base::SlotId name, const L
     answer.digest = read.entry.empty() ? 0 : kit::checksum(read.entry);
     answer.complete = read.complete;
     answer.returned = read.returned;
+    answer.may_have_seen = asked->may_have_seen;
     asked->waits.note_since_last(turn, wire::WaitCause::disk);
     answer.waited = asked->waits.account(turn);
     NodeId from = asked->from;

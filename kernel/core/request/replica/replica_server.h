@@ -25,7 +25,7 @@ class ReplicaServer final : private LocalReplica::Listener {
 public:
     ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFence& fence, StorageEngine& engine,
                   port::Works& works, tables::GroupCommit& syncs, member::Members& members, tables::HintStore& hints,
-                  tables::HybridClock& stamps, RecentRequests& taken, const port::Limits& limits, Meter& meter);
+                  tables::HybridClock& stamps, RequestMemory& requests, const port::Limits& limits, Meter& meter);
 
     void hear(const port::Turn& turn, NodeId from, const wire::ReadRequest& ask);
     /// Returns whether the write was admitted. `from` gets a response in either case.
@@ -49,6 +49,7 @@ private:
         Instant until;
         base::Budget::Share room;  ///< The memory that is reserved for a scan.
         Waits waits = {};
+        bool may_have_seen = false;  ///< See wire::ReadResponse.
         void clear() { room = {}; }
     };
 
@@ -84,7 +85,7 @@ private:
     port::Works& works_;
     member::Members& members_;
     tables::EntryCheck entries_;
-    RecentRequests& taken_;
+    RequestMemory& requests_;
     const port::Limits& limits_;
     Meter::Counter& served_;
     Meter::Counter& refused_;

@@ -16,6 +16,7 @@ struct OwnedAnswer {
     Bytes context;
     port::Achieved achieved;
     std::optional<port::Failure> failure;
+    WallTime removed{0};
 
     /// Copies an answer. `versions` point into `values`, and a short string holds its bytes inside the object. So call
     /// point() after this object was moved.
@@ -34,7 +35,7 @@ struct OwnedAnswer {
     }
     std::size_t bytes() const { return key.size() + values.size() + context.size(); }
     port::ReplyItem item() const {
-        return port::ReplyItem{key, versions, context, achieved, failure ? &*failure : nullptr};
+        return port::ReplyItem{key, versions, context, achieved, failure ? &*failure : nullptr, removed};
     }
 };
 

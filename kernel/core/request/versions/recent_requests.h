@@ -1,9 +1,7 @@
-// Remembers recent writes by their request id, so that a retry is recognised and gets the same answer.
+// Remembers recent writes by their request IDs, so that a retry is recognised and gets the same answer.
 //
-// There is one for writes that this node coordinated, and one for those it took as a replica. So a retry may go to any
-// owner, even if the value was replaced or removed since. Each remembers the latest `recent_max` writes. For older
-// ones, and after a restart, the id in the version tells as long as the version exists; knows_all_since() says when to
-// look there. Loop only.
+// This memory is limited and does not survive a restart. It therefore also knows since when it is complete, which tells
+// a request that the node has never seen from one that it may have forgotten. Event loop only.
 #pragma once
 
 #include <algorithm>
@@ -50,12 +48,8 @@ public:
         auto at = outcomes_.find(name);
         return at == outcomes_.end() ? nullptr : &at->second;
     }
-    /// Earlier writes are not remembered.
-    void begin(Instant now) {
-        if (begun_) return;
-        begun_ = true;
-        knows_from_ = now;
-    }
+    /// Notes that the writes before this moment may be missing.
+    void doubt_before(Instant moment) { knows_from_ = std::max(knows_from_, moment); }
     void add(const Name& name, Outcome outcome, Instant now) {
         auto [at, first] = outcomes_.try_emplace(name);
         bytes_ += outcome.context.size();
@@ -64,11 +58,11 @@ public:
         if (first) request_.emplace_back(now, name);
         while (request_.size() > recent_max || (bytes_ > recent_bytes_max && request_.size() > 1)) forget_oldest();
     }
-    bool knows_all_since(Instant moment) const { return begun_ && knows_from_ <= moment; }
+    bool knows_all_since(Instant moment) const { return knows_from_ <= moment; }
 
 private:
     void forget_oldest() {
-        knows_from_ = request_.front().first + microseconds(1);
+        doubt_before(request_.front().first + microseconds(1));
         auto at = outcomes_.find(request_.front().second);
         bytes_ -= at->second.context.size();
         outcomes_.erase(at);
@@ -78,8 +72,30 @@ private:
     std::map<Name, Outcome> outcomes_;
     std::size_t bytes_ = 0;                         ///< size of all contexts
     std::deque<std::pair<Instant, Name>> request_;  ///< with the time of the first try
-    bool begun_ = false;
-    Instant knows_from_;
+    Instant knows_from_{INT64_MIN};
+};
+
+/// The writes that this node has stored. Each part has its own limit.
+class RequestMemory {
+public:
+    RecentRequests coordinated;
+    RecentRequests replicated;  ///< The writes that other nodes coordinated.
+
+    /// Whether this node has stored the write, or cannot rule that out. Its request ID was created at `created`.
+    bool may_have_seen(const RecentRequests::Name& name, Instant created) const {
+        return !coordinated.knows_all_since(created) || !replicated.knows_all_since(created) ||
+               coordinated.find(name) != nullptr || replicated.find(name) != nullptr;
+    }
+    void begin(Instant now) { coordinated.doubt_before(now); }
+    /// A node that begins to serve reads of a partition has received its writes since the previous epoch at the latest,
+    /// when the handover began. It knows nothing about the requests before that.
+    void note_epoch(Instant now, bool reads_more) {
+        const Instant previous = std::exchange(epoch_began_, now);
+        if (reads_more) replicated.doubt_before(previous);
+    }
+
+private:
+    Instant epoch_began_{0};
 };
 
 }  // namespace ashlar::request

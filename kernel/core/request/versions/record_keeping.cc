@@ -13,9 +13,10 @@ constexpr Duration fallen_silent_after = milliseconds(300);
 
 }  // namespace
 
-bool RecordKeeping::is_on(Instant now) {
+bool RecordKeeping::is_on(Instant now, bool also_alone) {
     const ledger::State& state = changes_.state();
-    if (!state.keeps_request_records || (state.addresses.empty() && !state.agreed.move.any())) return false;
+    if (state.addresses.empty() && !state.agreed.move.any()) return also_alone && state.agreed.ring.members.size() == 1;
+    if (!state.keeps_request_records) return false;
     look(now);
     return !has_older_member_;
 }

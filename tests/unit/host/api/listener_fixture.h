@@ -40,9 +40,9 @@ public:
         return true;
     }
     /// Answers a rejected call with the error's text. A frame that begins with "noise" counts as invalid instead.
-    bool refuse_call(Connection& from, View beginning, const Error& why) override {
+    bool refuse_call(Connection& from, View beginning, const port::Rejection& why) override {
         if (beginning.substr(2).starts_with("noise")) return false;
-        answer(from, from.open_slot(port::Ticket{}), why.detail);
+        answer(from, from.open_slot(port::Ticket{}), why.error.detail);
         return true;
     }
     void forget(port::Ticket ticket) override {

@@ -1,0 +1,167 @@
+// A retry that the nodes no longer recognise never undoes a later write, and new writes are not mistaken for one.
+#include <gtest/gtest.h>
+
+#include "kit/request_id.h"
+#include "test_cluster.h"
+
+namespace ashlar::test {
+namespace {
+
+using port::Call;
+
+/// The parameters are the number of nodes and the resolver.
+class LateRetry : public testing::TestWithParam<std::pair<std::uint32_t, const char*>> {
+protected:
+    LateRetry() { cluster_.run(seconds(2)); }
+
+    /// Gives the request an ID from a clock that is `lead` ahead, and marks it as a possible retry, as HTTP does.
+    port::Request timed(port::Request request, Duration lead = {}) {
+        const std::int64_t ms = (cluster_.at(1).now.wall + lead).us / 1000;
+        for (std::size_t i = 0; i < 6; ++i) request.request.bytes[i] = static_cast<std::uint8_t>(ms >> (40 - 8 * i));
+        kit::mark_as_timed(request.request);
+        ++ids_;
+        for (std::size_t i = 0; i < 4; ++i) request.request.bytes[8 + i] = static_cast<std::uint8_t>(ids_ >> (8 * i));
+        request.repeated = true;
+        return request;
+    }
+    static port::Request removal() { return TestNode::order_of(Call::remove, "key"); }
+    bool succeeds(const port::Request& request, std::uint32_t node = 1) {
+        const Answer answer = cluster_.call(node, request);
+        EXPECT_TRUE(answer.ok()) << answer.value();
+        return answer.ok();
+    }
+    /// Overwrites the key more often than its entry has request records.
+    void overwrite_often() {
+        for (int i = 0; i < 40; ++i) {
+            cluster_.run(milliseconds(10));
+            ASSERT_TRUE(succeeds(timed(overwriting("later")), nodes_));
+        }
+    }
+    void restart_all() {
+        cluster_.run(seconds(1));
+        for (std::uint32_t node = 1; node <= nodes_; ++node) cluster_.at(node).restart();
+        cluster_.run(seconds(3));
+    }
+    void expect_unknown_outcome(const port::Request& retry, std::uint32_t node = 1) {
+        const Answer answer = cluster_.call(node, retry);
+        ASSERT_FALSE(answer.ok());
+        EXPECT_EQ(answer.failure->reason, wire::Reason::outcome_unknown) << answer.value();
+        EXPECT_TRUE(answer.failure->may_have_landed);
+    }
+    std::string value() { return cluster_.get(1, "key", all).value(); }
+    bool keeps_siblings() const { return View(GetParam().second) != "last_write_wins"; }
+
+    const std::uint32_t nodes_ = GetParam().first;
+    TestCluster cluster_{ClusterOptions{nodes_, std::min(nodes_, 3u), GetParam().second}};
+    std::uint32_t ids_ = 0;
+};
+
+INSTANTIATE_TEST_SUITE_P(Tables, LateRetry,
+                         testing::Values(std::pair{1u, "dotted_version_vector"}, std::pair{1u, "last_write_wins"},
+                                         std::pair{3u, "dotted_version_vector"}, std::pair{3u, "crdt"},
+                                         std::pair{4u, "last_write_wins"}));
+
+TEST_P(LateRetry, ReplacesNoLaterValueAfterARestart) {
+    const port::Request put = timed(overwriting("first")), remove = timed(removal());
+    ASSERT_TRUE(succeeds(put) && succeeds(remove));
+    restart_all();
+    overwrite_often();
+    for (const port::Request& retry : {put, remove}) expect_unknown_outcome(retry, nodes_);
+    EXPECT_EQ(value(), "later");
+}
+
+TEST_P(LateRetry, BringsNoRemovedKeyBack) {
+    const port::Request blind = timed(TestNode::put_request("key", "first"));
+    const port::Request if_absent = timed(TestNode::order_of(Call::put_if, "key", "first"));
+    ASSERT_TRUE(succeeds(if_absent) && succeeds(blind));
+    overwrite_often();
+    ASSERT_TRUE(succeeds(timed(removal())));
+    restart_all();
+    for (const port::Request& retry : {blind, if_absent}) expect_unknown_outcome(retry);
+    EXPECT_EQ(value(), "(none)");
+}
+
+TEST_P(LateRetry, IsRejectedIfALaterRemovalMayHaveBeenPurged) {
+    const port::Request put = timed(overwriting("first"), seconds(-601));
+    restart_all();
+    expect_unknown_outcome(put);
+    EXPECT_TRUE(succeeds(timed(removal(), seconds(-601))));
+}
+
+TEST_P(LateRetry, IsAppliedIfTheKeyHasNotChangedSinceItsIdWasCreated) {
+    ASSERT_TRUE(succeeds(timed(overwriting("earlier"))));
+    cluster_.run(seconds(1));
+    const port::Request put = timed(overwriting("never arrived"));
+    restart_all();
+    EXPECT_TRUE(succeeds(put));
+    EXPECT_EQ(value(), "never arrived");
+}
+
+TEST_P(LateRetry, IsAppliedToABusyKeyIfTheReplicasRememberAllRequestsSinceItsId) {
+    const port::Request put = timed(overwriting("slow"));
+    overwrite_often();
+    EXPECT_TRUE(succeeds(put));
+    EXPECT_EQ(value(), "slow");
+}
+
+TEST_P(LateRetry, WithAContextBecomesASiblingOfALaterValue) {
+    ASSERT_TRUE(succeeds(timed(overwriting("earlier"))));
+    const Bytes context = cluster_.get(1, "key").item.context;
+    const port::Request put = timed(TestNode::order_of(Call::put, "key", "never arrived", context));
+    overwrite_often();
+    restart_all();
+    keeps_siblings() ? (void)succeeds(put) : expect_unknown_outcome(put);
+    EXPECT_EQ(value(), keeps_siblings() ? "(2 siblings)" : "later");
+}
+
+TEST_P(LateRetry, FromAFastClockIsRecognisedByItsRecord) {
+    const port::Request put = timed(overwriting("first"), seconds(300));
+    ASSERT_TRUE(succeeds(put));
+    overwrite_often();
+    restart_all();
+    EXPECT_TRUE(succeeds(put));
+    EXPECT_EQ(value(), "later");
+}
+
+TEST_P(LateRetry, IsAssumedOnlyIfTheClientMarksItOrIsNotKnownToMarkItsRetries) {
+    restart_all();
+    overwrite_often();
+    port::Request from_slow_clock = timed(overwriting("slow"), seconds(-3600));
+    from_slow_clock.repeated = false;
+    from_slow_clock.omits_repeated = true;
+    expect_unknown_outcome(from_slow_clock);
+    from_slow_clock.omits_repeated = false;
+    EXPECT_TRUE(succeeds(from_slow_clock));
+}
+
+TEST_P(LateRetry, IsNotAppliedByACoordinatorThatMissedTheFirstAttempt) {
+    if (nodes_ == 1) return;
+    const port::Request put = timed(overwriting("first"));
+    cluster_.isolate(3);
+    cluster_.hold_back("push_hint");
+    ASSERT_TRUE(succeeds(put));
+    cluster_.isolate(3, false);
+    overwrite_often();
+    (void)cluster_.call(3, put);
+    EXPECT_EQ(value(), "later");
+}
+
+class LateCrdtRetry : public LateRetry {};
+INSTANTIATE_TEST_SUITE_P(Tables, LateCrdtRetry, testing::Values(std::pair{3u, "crdt"}));
+
+TEST_P(LateCrdtRetry, DoesNotAddARemovedElementAgain) {
+    const Bytes head("\315crdt\1\1\0", 8), add = head + "\2\1a", other = head + "\2\1b", remove = head + "\3\1a";
+    const port::Request first = timed(TestNode::put_request("key", add));
+    ASSERT_TRUE(succeeds(first));
+    restart_all();
+    ASSERT_TRUE(succeeds(timed(TestNode::put_request("key", other))));
+    EXPECT_TRUE(succeeds(first)) << "the value still remembers the operation";
+    for (int i = 0; i < 40; ++i) ASSERT_TRUE(succeeds(timed(TestNode::put_request("key", i % 2 == 0 ? add : remove))));
+    restart_all();
+    const std::string before = value();
+    (void)cluster_.call(1, first);
+    EXPECT_EQ(value(), before);
+}
+
+}  // namespace
+}  // namespace ashlar::test
