@@ -146,6 +146,8 @@ private:
     void settle(std::shared_ptr<Effort> effort, const OwnedAnswer& answer);
     void succeed(const Effort& effort, const OwnedAnswer::One& answer);
     void end(const Effort& effort, Outcome outcome);
+    bool is_protected(const Effort& effort) const;
+    void resend_late(const Effort& effort);
 
     Town& town_;
     SeededRandom random_;

@@ -2,8 +2,10 @@
 #include <set>
 
 #include "client.h"
+#include "kit/request_id.h"
 #include "kit/text.h"
 #include "merging.h"
+#include "serial_clients.h"
 
 namespace ashlar::sim {
 namespace {
@@ -89,7 +91,10 @@ std::shared_ptr<Client::Effort> Client::writing(Spot spot, Bytes key) {
     return effort;
 }
 
+/// Most IDs have a time, as those of the libraries do. It is that of the slowest clock, so no node finds it ahead.
 RequestId Client::draw_request() {
+    const Instant now = town_.agenda.now();
+    if (!random_.one_in(4)) return timed_request_id(town_.wall_low(now, now), random_);
     RequestId request;
     for (std::uint8_t& byte : request.bytes) byte = static_cast<std::uint8_t>(random_.next());
     request.bytes[0] |= 1;
@@ -123,6 +128,7 @@ bool Client::is_hasty(const Effort& effort) const {
 void Client::attempt(std::shared_ptr<Effort> effort) {
     const std::uint32_t turn = effort->tries++;
     town_.model.tried(effort->number);
+    effort->order.repeated = effort->doubtful && kit::is_marked_as_timed(effort->order.request);
     const auto answered = [this, effort](const OwnedAnswer& answer) { settle(effort, answer); };
     if (is_hasty(*effort))
         send_hastily(effort->spot, effort->order, turn, answered);
@@ -138,6 +144,10 @@ void Client::settle(std::shared_ptr<Effort> effort, const OwnedAnswer& answer) {
             succeed(*effort, answer.item);
         else
             end(*effort, effort->doubtful ? Outcome::unknown : Outcome::refused);
+        if (effort->tries == 1 && is_protected(*effort) && random_.one_in(4))
+            town_.agenda.in(
+                Duration{static_cast<std::int64_t>(random_.below(random_.one_in(2) ? 1'000'000 : 30'000'000))},
+                [this, effort] { resend_late(*effort); });
         return rest();
     }
     if (!certain(answer)) effort->doubtful = true;
@@ -153,6 +163,28 @@ void Client::settle(std::shared_ptr<Effort> effort, const OwnedAnswer& answer) {
     }
     end(*effort, effort->doubtful ? Outcome::unknown : Outcome::refused);
     rest();
+}
+
+/// Whether sending this acknowledged write again is guaranteed to have no effect. It must be a write that replaces what
+/// it finds, because any other may add a sibling. Its first attempt must be durable on replicas that its read meets,
+/// and no clock may be set back.
+bool Client::is_protected(const Effort& effort) const {
+    const WriteRecord& record = town_.model.write(effort.number);
+    const Storm* storm = town_.storm;
+    return record.outcome == Outcome::acked && record.sees_all && kit::is_marked_as_timed(record.request) &&
+           record.sync == Sync::always && !record.may_be_lost && !effort.spot.extra &&
+           Reach::overlap(record.owners, record.read_owners, record.all) && town_.swarm.clock_jump_every.us == 0 &&
+           (storm == nullptr || (storm->older == 0 && !storm->wrong_clocks));
+}
+
+/// Acts like a proxy that has lost the response. The model is not told, so it reports any effect as a lost or a
+/// returned value.
+void Client::resend_late(const Effort& effort) {
+    if (town_.closed || !is_protected(effort)) return;
+    town_.trace.note(town_.agenda.now(), "write ", effort.number, " is resent");
+    OwnedOrder order = effort.order;
+    order.repeated = true;
+    send(effort.spot, std::move(order), [](const OwnedAnswer&) {});
 }
 
 void Client::end(const Effort& effort, Outcome outcome) {
@@ -210,7 +242,7 @@ void Client::multi_put() {
 
 /// Those that have no good answer yet.
 void Client::attempt_all(const std::shared_ptr<Bundle>& bundle) {
-    ++bundle->tries;
+    bundle->order.repeated = bundle->tries++ > 0 && kit::is_marked_as_timed(bundle->order.request);
     bundle->order.items.clear();
     for (const Effort& effort : bundle->efforts) {
         town_.model.tried(effort.number);

@@ -77,6 +77,7 @@ void Machine::take(const OwnedOrder& owned, const Answered& answered, Instant ar
     order.strict = owned.strict;
     if (recipe_.sabotage != Sabotage::forget_requests) order.request = owned.request;
     order.repeated = owned.repeated && (recipe_.sabotage != Sabotage::forget_refusal || owned.call == port::Call::settle);
+    if (recipe_.sabotage == Sabotage::take_retry_for_new) order.repeated = false;
     if (recipe_.sabotage == Sabotage::forget_ids && owned.repeated) order.request.bytes.back() ^= 1;
     order.deadline = steady() + owned.timeout;
     order.page = owned.page;

@@ -93,11 +93,11 @@ enum class Sabotage : std::uint8_t {
     one_mark_for_ids,      ///< a key knows only the latest time of the request ids that it has forgotten
     touch_needs_own_disk,  ///< a node whose disk is full drops touches
     // Of the tracking of writes for the Merkle trees.
-    skip_first_write,   ///< the first write of each batch is not tracked
+    skip_first_write,  ///< the first write of each batch is not tracked
     drop_dirty_marks,  ///< a write to a saved bucket leaves that bucket valid
-    ignore_overflow,    ///< a write that does not fit into its batch leaves its bucket known
+    ignore_overflow,   ///< a write that does not fit into its batch leaves its bucket known
     accept_torn_save,  ///< a start believes a chunk of saved trees that a crash has torn
-    save_unsynced,  ///< the saved trees include writes that the engine has not synced
+    save_unsynced,     ///< the saved trees include writes that the engine has not synced
     // Of gossip and purges in large clusters.
     revive_by_old_mark = 100,   ///< a heartbeat mark that was heard before counts as a new heartbeat
     keep_withdrawn_accusation,  ///< an accusation counts after its author has withdrawn it
@@ -134,6 +134,8 @@ enum class Sabotage : std::uint8_t {
     forget_unreadable_key,    ///< a cursor passes such a key, but is not held there
     // Of outdated disks (outdated_disk_test.cc).
     ignore_watermarks = 170,  ///< a node starts although one of its folders is older than the other
+    // Of retries.
+    take_retry_for_new = 190,  ///< a retry that a node does not recognise is applied as a new write
 };
 
 /// What keys look like: it matters where their order decides who owns them.
