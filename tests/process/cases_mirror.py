@@ -122,7 +122,7 @@ class TwoClusters(unittest.TestCase):
         with Store(self.east.client_port) as store:
             store.put(PutRequest(table="merged", key=b"k", value=value, overwrite=True, options=RequestOptions(merged_value=True)))
         self.mirror("merged")
-        export, backups = self.workspace.file("merged.jsonl", ok(self.source, "export", "merged")), self.workspace.file("merged-backups")
+        export, backups = self.workspace.file("merged.jsonl", ok(self.source, "export", "-t", "merged")), self.workspace.file("merged-backups")
         ok(self.source, "import", export, "-t", "imported", "--create-table")
         ok(self.source, "backup", "create", "--to", backups)
         ok(self.source, "backup", "restore", "--from", backups, "-t", "merged", "--into", "restored")
