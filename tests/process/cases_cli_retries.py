@@ -21,7 +21,7 @@ class LossyProxy(socketserver.ThreadingTCPServer):
 
     daemon_threads = True
 
-    def __init__(self, port, losses, after_loss):
+    def __init__(self, port, losses, after_loss, names=(b"put", b"remove", b"increment")):
         self.writes = []
         proxy = self
 
@@ -31,7 +31,7 @@ class LossyProxy(socketserver.ThreadingTCPServer):
                     while call := read_frame(self.rfile):
                         node.sendall(call)
                         answer = read_frame(answers)
-                        if call[12:].startswith((b"put", b"remove", b"increment")):
+                        if call[12:].startswith(names):
                             proxy.writes.append(call)
                             if len(proxy.writes) <= losses:
                                 return after_loss()

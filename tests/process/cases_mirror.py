@@ -9,6 +9,10 @@ import threading
 import time
 import unittest
 
+from thrift.protocol import TBinaryProtocol
+from thrift.transport import TTransport
+
+from cases_cli_retries import LossyProxy
 from cases_elastic import ChangingCluster
 from cases_feed import fill
 from cases_tls_nodes import keys
@@ -128,6 +132,30 @@ class TwoClusters(unittest.TestCase):
         ok(self.source, "backup", "restore", "--from", backups, "-t", "merged", "--into", "restored")
         for cli, table in (self.target, "merged"), (self.source, "imported"), (self.source, "restored"):
             self.assertEqual(cli("get", "k", "-t", table).stdout, value, table)
+
+    def test_a_mirror_marks_its_retry_or_dates_a_new_copy_after_a_lost_response(self):
+        def options_of(frame):
+            protocol, arguments = TBinaryProtocol.TBinaryProtocol(TTransport.TMemoryBuffer(frame[4:])), Ashlar.multi_put_args()
+            protocol.readMessageBegin()
+            arguments.read(protocol)
+            return arguments.request.options
+
+        for table, resolver in ("retried", "dotted_version_vector"), ("dated", "serial"):
+            self.create(table, "--resolver", resolver)
+            ok(self.source, "put", "k", "old", "-t", table)
+            self.mirror(table)
+            ok(self.source, "put", "k", "new", "-t", table)
+            with LossyProxy(self.west.client_port, 1, lambda: None, b"multi_put") as proxy:
+                try:
+                    ok(self.source, "follow", table, *into(self.west, "127.0.0.1:%d" % proxy.server_address[1]), "--until-caught-up")
+                finally:
+                    proxy.shutdown()
+            first, second = map(options_of, proxy.writes[:2])
+            self.assert_equal_tables(table)
+            if resolver == "serial":
+                self.assertEqual((second.repeated, second.copied_until_us), (None, int.from_bytes(second.request_id[:6], "big") * 1000))
+            else:
+                self.assertEqual((first.repeated, second.repeated, second.request_id), (None, True, first.request_id))
 
     def test_a_mirror_stops_when_its_table_is_recreated(self):
         for table, side in (("new-target", self.target), ("new-source", self.source)):
