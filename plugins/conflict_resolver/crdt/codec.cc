@@ -1,6 +1,6 @@
 #include "codec.h"
 
-#include "text.h"
+#include "kit/byte_encoding.h"
 
 namespace ashlar::crdt {
 namespace {
@@ -63,14 +63,6 @@ std::optional<Extra> decode(View bytes) {
     return out;
 }
 
-Bytes encoded_path(const std::vector<View>& names) {
-    Bytes out;
-    kit::Writer writer(out);
-    writer.varint(names.size());
-    for (View name : names) writer.blob(name);
-    return out;
-}
-
 std::optional<std::vector<View>> names_of(View path) {
     kit::Reader in(path);
     const std::uint64_t count = in.varint();
@@ -78,7 +70,7 @@ std::optional<std::vector<View>> names_of(View path) {
     std::vector<View> names;
     for (std::uint64_t i = 0; i < count; ++i) {
         const View name = in.blob();
-        if (name.empty() || name.size() > name_bytes_most || !is_text(name)) return std::nullopt;
+        if (name.empty() || name.size() > name_bytes_most || !kit::is_utf8(name)) return std::nullopt;
         names.push_back(name);
     }
     if (!in.done()) return std::nullopt;

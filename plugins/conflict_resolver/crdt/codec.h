@@ -26,7 +26,6 @@ Bytes encoded(const Extra& extra);
 /// Nothing for bytes that are not canonical. Views into `bytes`.
 std::optional<Extra> decode(View bytes);
 
-Bytes encoded_path(const std::vector<View>& names);
 /// Nothing for bytes that are no path.
 std::optional<std::vector<View>> names_of(View path);
 /// Which value a fact at this path is part of.

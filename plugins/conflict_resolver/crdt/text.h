@@ -5,8 +5,6 @@
 
 namespace ashlar::crdt {
 
-/// UTF-8 (RFC 3629).
-bool is_text(View bytes);
 /// A string of JSON; bytes that are no text become {"base64": "..."}.
 void put_json(Bytes& out, View bytes);
 

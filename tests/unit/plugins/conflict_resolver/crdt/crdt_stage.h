@@ -36,7 +36,8 @@ public:
 private:
     Steps& begin(const Names& at, std::uint8_t verb) {
         ++count_;
-        steps_ += encoded_path(at);
+        kit::Writer(steps_).varint(at.size());
+        for (View name : at) blob(name);
         kit::Writer(steps_).u8(verb);
         return *this;
     }
