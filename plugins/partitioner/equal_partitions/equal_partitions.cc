@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "even_out.h"
+#include "kit/equal_claims.h"
 #include "kit/hash.h"
 #include "layout.h"
 #include "quota.h"
@@ -23,18 +24,11 @@ std::uint32_t index_of(std::span<const Member> members, NodeId node) {
     return at != members.end() && at->node == node ? static_cast<std::uint32_t>(at - members.begin()) : nobody;
 }
 
-Token first_of(std::uint64_t partition, std::uint32_t partitions) {
-    return partitions == 1 ? 0 : partition << (64 - std::countr_zero(partitions));
-}
-
 /// How many partitions the current ring has, whatever the setting; that, if there is none or it is cut otherwise.
 std::uint32_t partitions_of(const Ring* current, std::uint32_t setting) {
-    if (current == nullptr || current->claims.size() > partitions_max || !std::has_single_bit(current->claims.size()))
+    if (current == nullptr || current->claims.size() > partitions_max || !kit::has_equal_partitions(*current))
         return setting;
-    const auto partitions = static_cast<std::uint32_t>(current->claims.size());
-    for (std::uint32_t p = 0; p < partitions; ++p)
-        if (current->claims[p].first != first_of(p, partitions)) return setting;
-    return partitions;
+    return static_cast<std::uint32_t>(current->claims.size());
 }
 
 /// Who owns what today; empty if the current ring is cut otherwise.
@@ -79,7 +73,7 @@ Result<Ring> EqualPartitions::plan(const PlanRequest& request) const noexcept {
     ring.members.assign(request.members.begin(), request.members.end());
     ring.claims.reserve(partitions);
     for (std::uint32_t p = 0; p < partitions; ++p)
-        ring.claims.push_back(Claim{first_of(p, partitions), ring.members[owners[p]].node});
+        ring.claims.push_back(Claim{kit::first_token(p, partitions), ring.members[owners[p]].node});
     return ring;
 }
 
