@@ -119,16 +119,6 @@ std::string Members::Impl::duplicate_problem() const {
                      "directory so that it becomes a new node");
 }
 
-/// Returns the highest incarnation that peers report for this node, if at least half of the live peers report one that
-/// is later than the current one. Otherwise returns 0.
-std::uint32_t Members::Impl::newer_incarnation() const {
-    if (later_incarnations.empty()) return 0;
-    const auto there = std::count_if(roster.peers.begin(), roster.peers.end(),
-                                     [](const Peer& peer) { return peer.state != PeerState::down; });
-    if (later_incarnations.size() * 2 < static_cast<std::size_t>(there)) return 0;
-    return std::ranges::max_element(later_incarnations, {}, [](const auto& one) { return one.second; })->second;
-}
-
 bool Members::Impl::is_superseded() const {
     if (!duplicate.is_proven || schedule.now >= duplicate.until) return false;
     const wire::RosterEntry& self = roster.self;

@@ -1,5 +1,6 @@
 #include "member/members.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "kit/text.h"
@@ -136,8 +137,13 @@ std::string Members::duplicate_problem() const {
     return impl_->duplicate_problem();
 }
 
-std::uint32_t Members::newer_incarnation() const {
-    return impl_->newer_incarnation();
+const std::map<NodeId, std::uint32_t>& Members::later_incarnations() const {
+    return impl_->later_incarnations;
+}
+
+std::size_t Members::live_peers() const {
+    const auto is_live = [](const Peer& peer) { return peer.state != PeerState::down; };
+    return static_cast<std::size_t>(std::count_if(impl_->roster.peers.begin(), impl_->roster.peers.end(), is_live));
 }
 
 bool Members::is_superseded() const {

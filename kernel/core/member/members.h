@@ -117,9 +117,10 @@ public:
     std::string clock_problem() const;
     /// Returns a warning if another process is running with this node's identity, or an empty string.
     std::string duplicate_problem() const;
-    /// Returns the incarnation that peers remember of this node if it is higher than the one on its disk, and 0
-    /// otherwise.
-    std::uint32_t newer_incarnation() const;
+    /// Returns, for each peer that reports one, an incarnation of this node that is later than the running one.
+    const std::map<NodeId, std::uint32_t>& later_incarnations() const;
+    /// Returns the number of peers that are not down.
+    std::size_t live_peers() const;
     /// Whether another process with this node's ID takes precedence, because it has a later incarnation, or the same
     /// one and an address that sorts first. If so, this node must not create any more versions of keys.
     bool is_superseded() const;

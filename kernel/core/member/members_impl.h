@@ -138,7 +138,6 @@ struct Members::Impl {
     void send_to_duplicate(const port::Turn& turn, const wire::RosterEntry& to, bool asks);
     std::string duplicate_problem() const;
     bool is_superseded() const;
-    std::uint32_t newer_incarnation() const;
 
     FailureDetector& detector;
     Random& random;

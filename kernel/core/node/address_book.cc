@@ -67,7 +67,7 @@ void AddressBook::send_noted_incarnations(const port::Turn& turn) const {
         const auto tell = [&](const wire::Message& message) {
             turn.effects.send(members_.peer(noted.node, port::Channel::background), port::Channel::background, message);
         };
-        if (entry->incarnation != noted.life) tell(wire::GossipDigest{{wire::RosterMark{noted.node, noted.life, 0}}});
+        if (entry->incarnation != noted.life) tell(wire::GossipDigest{{encode_note(noted)}});
         const bool differs = entry->counters != noted.counters || entry->incarnation < noted.life;
         if (differs && entry->protocol_max >= protocol_of_noted_leases)
             tell(noted_lease(noted, last_contact(noted.node)));

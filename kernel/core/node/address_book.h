@@ -1,7 +1,7 @@
 // Stores each member's address, name, incarnation, protocol and lease (reserved write counters) in the node metadata.
 //
 // After a restart, the node contacts these addresses like seeds, so members find each other even if every seed is gone.
-// The records also tell a starting member whether its disk is an outdated copy (remembered_identity.h). The file is
+// The records also tell a starting member whether its disk is an outdated copy (disk_verdict.h). The file is
 // written when an address, incarnation or protocol changes, and for new leases at most six times per tombstone grace
 // period. Incarnations and protocols are recorded only once every member can read that file format. Event loop only.
 #pragma once
@@ -24,7 +24,7 @@ public:
                 const RememberedIdentity& past)
         : changes_(changes),
           members_(members),
-          last_run_(past.last_run),
+          last_run_(past.disk.last_run),
           start_(past.unconfirmed_start(changes.state())),
           lease_interval_{limits.tombstone_grace.us / 6} {}
 

@@ -194,7 +194,7 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
     // node therefore takes a new ID.
     const std::uint32_t known_as = state.known_life();
     // If this disk is an outdated copy, continue from the latest incarnation that the other members have seen.
-    state.incarnation = std::max(state.incarnation, ledger::incarnation_of(past.latest));
+    state.incarnation = std::max(state.incarnation, ledger::incarnation_of(past.verdict.lost_incarnation));
     const bool may_have_lost = !state.clean || keeps != EngineKeeps::all || !past.is_confirmed;
     if (!state.clean || members != 1) advance_incarnation(state, others && may_have_lost);
     const bool is_unheard = others && past.life != 0 && !past.is_answered;

@@ -3,17 +3,19 @@
 #include <algorithm>
 #include <utility>
 
-#include "kit/text.h"
 #include "ledger/noted_name.h"
 #include "member/compatibility.h"
-#include "member/roster.h"
 #include "node/address_book.h"
 
 namespace ashlar::node {
 
 IdentityCheck::IdentityCheck(const ledger::State& state, wire::RosterEntry self, const std::vector<std::string>& seeds,
-                             const LastRun& last_run, WallTime now)
-    : state_(state), self_(std::move(self)), last_run_(last_run), started_(now) {
+                             const LastRun& last_run, WallTime now, Duration tombstone_grace)
+    : state_(state),
+      self_(std::move(self)),
+      disk_{state.known_life(), state.counter_lease, last_run},
+      tombstone_grace_(tombstone_grace),
+      started_(now) {
     self_.incarnation = no_incarnation;
     self_.heartbeat = 1;
     self_.epoch = state.agreed.epoch();  // Without an epoch, the node would seem never to have been in a ring.
@@ -50,7 +52,7 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
     if (delta == nullptr || !speaks_as_itself(from.node, proven_name)) return {};
     if (const wire::RosterEntry* asker = asks_for_its_past(from, message); asker != nullptr && from.node != self_.node)
         return {Letter{asker->background_at,
-                       remembered(state_, nullptr, *asker, self_, last_run_.last_contact(from.node))}};
+                       remembered(state_, nullptr, *asker, self_, disk_.last_run.last_contact(from.node))}};
     const bool by_itself = from.node == self_.node;
     if (announces_) {
         for (const wire::RosterEntry& entry : delta->entries)
@@ -84,41 +86,32 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
     return {};
 }
 
-/// Whether a member has seen this node use a later incarnation, or reserve more version counters, than the disk shows.
-bool IdentityCheck::is_later(const Memory& memory) const {
-    const std::uint32_t life = state_.known_life();
-    const wire::RosterEntry& entry = memory.entry;
-    if (entry.heartbeat == 0) return false;  // Heartbeat 0 marks a record on the member's disk, which is no proof.
-    if (entry.incarnation == life) return entry.counters > state_.counter_lease;
-    return entry.incarnation > life && entry.incarnation - life <= member::life_leap_max;
+DiskVerdict IdentityCheck::judge() const {
+    std::vector<MemberReport> reports;
+    for (const auto& [node, memory] : memories_) reports.push_back(decode_report(node, memory.entry, started_));
+    return judge_disk({disk_, std::nullopt, reports.size(), tombstone_grace_}, reports);
 }
 
 const IdentityCheck::Memory* IdentityCheck::latest() const {
     const Memory* out = nullptr;
     for (const auto& [node, memory] : memories_) {
-        const std::uint32_t life = memory.entry.incarnation;
-        const std::uint32_t known = state_.known_life();
-        if (life == no_incarnation || (life > known && life - known > member::life_leap_max)) continue;
+        if (!is_plausible(disk_, memory.entry.incarnation)) continue;
         if (out == nullptr || memory.entry.incarnation > out->entry.incarnation) out = &memory;
     }
     return out;
 }
 
-IdentityCheck::Finding IdentityCheck::finding() const {
-    std::size_t later = 0;
-    for (const auto& [node, memory] : memories_) later += is_later(memory) ? 1 : 0;
-    if (later * 2 >= std::max<std::size_t>(memories_.size(), 1)) return Finding::older;
-    const Memory* memory = latest();
-    if (memory == nullptr || later != 0 || memory->entry.incarnation > state_.known_life()) return Finding::unknown;
+/// Whether the members remember this node, and agree that its disk records its latest run.
+bool IdentityCheck::is_confirmed(const DiskVerdict& verdict) const {
+    if (latest() == nullptr || !verdict.witnesses.empty() || verdict.lost_incarnation != 0) return false;
     // If only starting members have answered, all of them may have outdated disks, so their agreement proves nothing.
-    if (!is_complete() && !has_witness()) return Finding::unknown;
-    const bool is_elsewhere = memory->entry.background_at != self_.background_at && !memory->entry.stopping;
-    return is_elsewhere ? Finding::elsewhere : Finding::same;
+    return is_complete() || has_witness();
 }
 
 bool IdentityCheck::has_witness() const {
-    return std::ranges::any_of(memories_, [](const auto& one) {
-        return one.second.entry.heartbeat != 0 && one.second.entry.incarnation != no_incarnation;
+    return std::ranges::any_of(memories_, [this](const auto& one) {
+        const MemberReport report = decode_report(one.first, one.second.entry, started_);
+        return !report.is_note && report.incarnation != no_incarnation;
     });
 }
 
@@ -144,10 +137,11 @@ bool IdentityCheck::over(Instant now) const {
     if (!duplicate_at_.empty()) return true;
     if (memories_.empty()) return now - began_ >= patience_most;
     if (!is_complete() && now - first_heard_ < (has_witness() ? others_most : starting_most)) return false;
-    const Finding found = finding();
+    const DiskVerdict verdict = judge();
     const Memory* memory = latest();
-    const bool may_live =
-        found == Finding::elsewhere || (found == Finding::older && memory->entry.background_at != self_.background_at);
+    // If the node last ran at another address, it may still be running there.
+    const bool may_live = memory != nullptr && memory->entry.background_at != self_.background_at &&
+                          (verdict.is_outvoted || (is_confirmed(verdict) && !memory->entry.stopping));
     return !may_live || runs_elsewhere() || now - std::max(first_heard_, sign_) >= sign_most;
 }
 
@@ -168,35 +162,18 @@ std::string IdentityCheck::rival_at() const {
 Result<RememberedIdentity> IdentityCheck::past() const {
     RememberedIdentity out;
     out.life = state_.life();
-    out.known = state_.known_life();
-    out.lease = state_.counter_lease;
     out.is_answered = !memories_.empty();
     out.wall = std::min(own_showed_, others_show_);
     out.epoch = epoch_;
-    out.last_run = last_run_;
-    const Finding found = finding();
-    const Memory* memory = latest();
+    out.disk = disk_;
     if (runs_elsewhere()) {
-        out.duplicate_at = duplicate_at_.empty() ? memory->entry.background_at : duplicate_at_;
+        out.duplicate_at = duplicate_at_.empty() ? latest()->entry.background_at : duplicate_at_;
         return out;
     }
-    out.latest = memory == nullptr ? 0 : memory->entry.incarnation;
-    out.is_confirmed = found == Finding::same || found == Finding::elsewhere;
-    for (const auto& [node, noted] : memories_) {
-        const wire::RosterEntry& seen = noted.entry;
-        const bool is_lost_lease = seen.incarnation == out.known && seen.counters > out.lease;
-        const bool is_lost_life = seen.incarnation > out.known && seen.incarnation - out.known <= member::life_leap_max;
-        if (is_lost_lease || is_lost_life || last_run_.start.has_skipped(seen.incarnation, seen.counters))
-            out.add_evidence(seen, started_);
-    }
-    if (found != Finding::older) return out;
-    const wire::RosterEntry& entry = memory->entry;
-    const std::uint32_t life = state_.known_life();
-    if (entry.incarnation != life)
-        return fail(Code::conflict, older_copy_words(kit::text("incarnation ", incarnation_text(entry.incarnation)),
-                                                     incarnation_text(life)));
-    return fail(Code::conflict, older_copy_words(lease_text(std::max(entry.counters, out.lost_lease), life),
-                                                 std::to_string(out.lease)));
+    out.verdict = judge();
+    out.is_confirmed = is_confirmed(out.verdict);
+    if (auto allowed = out.check_start(); !allowed) return allowed.error();
+    return out;
 }
 
 }  // namespace ashlar::node

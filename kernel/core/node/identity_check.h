@@ -17,6 +17,7 @@
 
 #include "ashlar/result.h"
 #include "node/remembered_identity.h"
+#include "port/limits.h"
 
 namespace ashlar::node {
 
@@ -43,14 +44,15 @@ public:
     /// `self` is this node's gossip entry. The `seeds` are asked in addition to the addresses in the node metadata. A
     /// node that is alone, or is not a member of its ring, asks nobody.
     IdentityCheck(const ledger::State& state, wire::RosterEntry self, const std::vector<std::string>& seeds,
-                  const LastRun& last_run = {}, WallTime now = WallTime{0});
+                  const LastRun& last_run = {}, WallTime now = WallTime{0},
+                  Duration tombstone_grace = port::Limits{}.tombstone_grace);
 
     std::vector<Letter> pump(Instant now);
     /// Handles a message and returns the responses. `proven_name` is the name in the sender's certificate, if any.
     std::vector<Letter> hear(const wire::Sender& from, View proven_name, const wire::Message& message, Instant now);
     bool over(Instant now) const;
     Instant due() const { return ask_at_; }
-    /// Returns the result once over() is true. Fails with conflict if the disk is an outdated copy.
+    /// Returns the result once over() is true. Fails with conflict if the disk is judged outdated.
     Result<RememberedIdentity> past() const;
     /// Starts announcing the new incarnation. From now on, over() is true once other members know of it.
     void announce(std::uint32_t life);
@@ -64,15 +66,9 @@ private:
         wire::RosterEntry entry;
         std::uint32_t signs = 0;  ///< How often the member has reported a newer heartbeat since it was first asked.
     };
-    enum class Finding : std::uint8_t {
-        unknown,
-        same,       ///< No member has seen a later run of this node than the disk records.
-        elsewhere,  ///< Like `same`, but the node last ran at another address, and may still be running there.
-        older,      ///< This disk is an outdated copy.
-    };
     bool speaks_as_itself(NodeId sender, View proven_name) const;
-    bool is_later(const Memory& memory) const;
-    Finding finding() const;
+    DiskVerdict judge() const;
+    bool is_confirmed(const DiskVerdict& verdict) const;
     const Memory* latest() const;
     bool runs_elsewhere() const;
     bool is_complete() const { return memories_.size() + 1 >= state_.agreed.members().size(); }
@@ -81,7 +77,8 @@ private:
 
     const ledger::State& state_;
     wire::RosterEntry self_;
-    const LastRun last_run_;
+    const DiskRecord disk_;
+    const Duration tombstone_grace_;
     const WallTime started_;
     std::vector<std::string> addresses_;
     std::map<NodeId, Memory> memories_;

@@ -1,5 +1,5 @@
 // Handles a node that has started from an outdated copy of its disk, because no member could prove in time that the
-// copy was outdated (remembered_identity.h).
+// copy was outdated (disk_verdict.h).
 //
 // Such a node lacks the writes that it acknowledged after the copy was made. It therefore does not count towards read
 // quorums until anti-entropy has repaired it (tables/missing_ranges.h). The copy is detected, at the start or later,
@@ -7,7 +7,7 @@
 // that member may have purged tombstones that the disk lacks, the node must stop serving. Event loop only.
 #pragma once
 
-#include <set>
+#include <map>
 #include <string>
 
 #include "ashlar/host.h"
@@ -29,14 +29,17 @@ public:
     void pump(const port::Turn& turn);
     bool is_found() const { return past_.is_older(); }
     /// Whether the evidence of an outdated disk is so strong that the node must stop serving requests.
-    bool is_proven() const { return is_proven_; }
+    bool is_proven() const { return past_.verdict.state == DiskVerdict::State::outdated; }
+    /// Judges the incarnations after the running one that peers gossip for this node (Members::later_incarnations).
+    /// Returns the latest if they show that the node must stop serving, and 0 otherwise.
+    std::uint32_t superseding_incarnation(const std::map<NodeId, std::uint32_t>& reported,
+                                          std::size_t live_peers) const;
     std::string refusal() const { return past_.refusal(); }
     /// Returns a warning for the status, or an empty string if the disk is current or has been repaired.
     std::string problem() const;
 
 private:
-    bool hear_entry(const Ring& ring, NodeId from, const wire::GossipDelta& delta, NodeId self, WallTime now);
-    bool is_lost_life(std::uint32_t life, bool is_note) const;
+    void judge(const Ring& ring, const MemberReport& report);
 
     RememberedIdentity past_;  ///< What the members remembered of this node at its start, or reported later.
     const std::uint32_t life_;
@@ -45,8 +48,6 @@ private:
     const Duration tombstone_grace_;
     tables::MissingRanges& missing_;
     Log& log_;
-    std::set<NodeId> witnesses_;
-    bool is_proven_ = false;
     enum class Gap : std::uint8_t { none, opening, open } gap_ = Gap::none;
 };
 

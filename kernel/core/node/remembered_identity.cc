@@ -10,39 +10,34 @@ namespace {
 
 constexpr View outdated_beginning = "the data directory is an outdated copy: other members have seen ";
 
+std::string lease_text(const RememberedIdentity& past) {
+    return kit::text("versions up to ", past.verdict.lost_lease, " of incarnation ",
+                     incarnation_text(past.disk.incarnation));
+}
+
 /// Returns an error text that contrasts the latest run that the members have seen with the latest run on this disk.
 std::string outdated_words(const RememberedIdentity& past, View consequence) {
-    if (past.latest > past.known)
-        return kit::text(outdated_beginning, "incarnation ", incarnation_text(past.latest),
-                         " of this node, but the copy ends at incarnation ", incarnation_text(past.known), consequence);
-    if (past.lost_lease != 0)
-        return kit::text(outdated_beginning, lease_text(past.lost_lease, past.known),
-                         " of this node, but the copy ends at ", past.lease, consequence);
-    return kit::text(outdated_beginning, "writes of this node in incarnation ", incarnation_text(past.skipped_life),
-                     " that the copy lacks", consequence);
+    const DiskVerdict& verdict = past.verdict;
+    if (verdict.lost_incarnation != 0)
+        return kit::text(outdated_beginning, "incarnation ", incarnation_text(verdict.lost_incarnation),
+                         " of this node, but the copy ends at incarnation ", incarnation_text(past.disk.incarnation),
+                         consequence);
+    if (verdict.lost_lease != 0)
+        return kit::text(outdated_beginning, lease_text(past), " of this node, but the copy ends at ", past.disk.lease,
+                         consequence);
+    return kit::text(outdated_beginning, "writes of this node in incarnation ",
+                     incarnation_text(verdict.skipped_incarnation), " that the copy lacks", consequence);
 }
 
 }  // namespace
 
-/// `members_lead` is computed from times recorded while both nodes ran, so later clock changes do not affect it.
-void RememberedIdentity::add_evidence(const wire::RosterEntry& seen, WallTime now) {
-    const UnconfirmedStart& start = last_run.start;
-    const bool is_skipped = start.has_skipped(seen.incarnation, seen.counters);
-    if (is_skipped)
-        skipped_life = seen.incarnation;
-    else if (seen.incarnation == known)
-        lost_lease = std::max(lost_lease, seen.counters);
-    else
-        latest = std::max(latest, seen.incarnation);
-    const WallTime copied =
-        is_skipped || (!start.unheard.empty() && start.life == known) ? start.ran_until : last_run.until;
-    const bool is_dated = seen.heartbeat == 0 && seen.convergence_age.us > 0;
-    const WallTime contact = is_dated ? WallTime{seen.convergence_age.us} : std::max(now, seen.wall);
-    if (copied.us > 0 && contact > copied) members_lead = std::max(members_lead, Duration{contact.us - copied.us});
-}
-
-Result<void> RememberedIdentity::check_age(Duration tombstone_grace) const {
-    if (!may_lack_purged_tombstones(tombstone_grace)) return {};
+Result<void> RememberedIdentity::check_start() const {
+    if (verdict.state != DiskVerdict::State::outdated) return {};
+    if (verdict.is_outvoted && verdict.lost_incarnation != 0)
+        return fail(Code::conflict, older_copy_words("incarnation " + incarnation_text(verdict.lost_incarnation),
+                                                     incarnation_text(disk.incarnation)));
+    if (verdict.is_outvoted)
+        return fail(Code::conflict, older_copy_words(lease_text(*this), std::to_string(disk.lease)));
     return fail(Code::conflict,
                 outdated_words(*this,
                                ". Their data is so much newer that starting from this copy could bring back deleted "
@@ -52,13 +47,14 @@ Result<void> RememberedIdentity::check_age(Duration tombstone_grace) const {
 }
 
 UnconfirmedStart RememberedIdentity::unconfirmed_start(const ledger::State& state) const {
-    UnconfirmedStart out = last_run.start;
+    const std::uint32_t known = disk.incarnation;
+    UnconfirmedStart out = disk.last_run.start;
     if (!out.unheard.empty() && out.ran_until.us > 0) {
         if (out.next_life == out.life && out.life == known) out.next_life = state.known_life();
         return out;
     }
     if (known == 0) return {};
-    out = {last_run.until, known, state.known_life(), lease,
+    out = {disk.last_run.until, known, state.known_life(), disk.lease,
            state.known_life() == known ? state.counter_lease : UINT64_MAX};
     for (const Member& member : state.agreed.members())
         if (member.node != state.node) out.unheard.push_back(member.node);
@@ -74,7 +70,7 @@ std::string RememberedIdentity::refusal() const {
 
 std::string RememberedIdentity::warning() const {
     constexpr View repair = ". This node does not count towards read quorums until anti-entropy has repaired it";
-    if (last_run.until.us > 0) return outdated_words(*this, repair);
+    if (disk.last_run.until.us > 0) return outdated_words(*this, repair);
     return outdated_words(*this, kit::text(repair,
                                            ". The age of the copy is unknown, so data deleted since it was taken may "
                                            "come back. To prevent that, stop the node and start it with an empty data "
@@ -93,13 +89,8 @@ wire::Message remembered(const ledger::State& state, const wire::RosterEntry* kn
     wire::RosterEntry out = known == nullptr ? asker : *known;
     auto noted = std::find_if(state.addresses.begin(), state.addresses.end(),
                               [&](const ledger::Address& address) { return address.node == asker.node; });
-    if (noted != state.addresses.end() && noted->life > out.incarnation) {
-        out.incarnation = noted->life;
-        out.heartbeat = 0;
-        out.convergence_age = Duration{last_contact.us};
-        out.counters = noted->counters;
-        out.background_at = noted->background_at;
-    }
+    if (noted != state.addresses.end() && noted->life > out.incarnation)
+        out = encode_note(std::move(out), *noted, last_contact);
     return wire::GossipDelta{{std::move(out), self}, {}};
 }
 
@@ -107,11 +98,7 @@ wire::Message noted_lease(const ledger::Address& noted, WallTime last_contact) {
     wire::RosterEntry entry;
     entry.node = noted.node;
     entry.name = noted.name;
-    entry.incarnation = noted.life;
-    entry.counters = noted.counters;
-    entry.convergence_age = Duration{last_contact.us};
-    entry.background_at = noted.background_at;
-    return wire::GossipDelta{{std::move(entry)}, {}};
+    return wire::GossipDelta{{encode_note(std::move(entry), noted, last_contact)}, {}};
 }
 
 std::string incarnation_text(std::uint32_t life) {
@@ -122,10 +109,6 @@ std::string older_copy_words(View remembered, View known) {
     return kit::text(outdated_beginning, remembered, " of this node, but the copy ends at ", known,
                      ". Starting from it would bring back deleted data. Start this node with an empty data directory "
                      "instead; it will replace its old identity and be rebuilt from the other replicas");
-}
-
-std::string lease_text(std::uint64_t lease, std::uint32_t life) {
-    return kit::text("versions up to ", lease, " of incarnation ", incarnation_text(life));
 }
 
 bool lives_are_noted(const ledger::State& state) {

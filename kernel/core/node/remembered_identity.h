@@ -1,9 +1,5 @@
 // What the other members remember of a node, from which it learns at its start whether its disk is an outdated copy.
 //
-// Gossip that a member has received since its own start is proof. A record on the member's disk (a *note*) is not
-// proof, since that disk may be a restored copy too. A note only shows which vector clock IDs must not be used again.
-// It prevents the start only if the member's data is so much newer that tombstones may have been purged in between.
-//
 // A starting node asks by sending its gossip entry without an incarnation (identity_check.h). Members answer with the
 // entry that they hold in memory or on disk, even while they are starting. Older releases answer too, because they take
 // the question for gossip with an outdated incarnation, and correct it.
@@ -12,7 +8,7 @@
 #include <string>
 
 #include "ledger/ledger.h"
-#include "node/last_run.h"
+#include "node/disk_verdict.h"
 #include "wire/message.h"
 
 namespace ashlar::node {
@@ -23,32 +19,18 @@ struct RememberedIdentity {
     bool is_confirmed = false;  ///< The members have confirmed that the disk is current.
     std::string duplicate_at;   ///< If not empty, another process with this node's identity runs at this address.
     std::uint32_t life = 0;     ///< The last incarnation in the node metadata, or 0 if no member was asked.
-    std::uint32_t latest = 0;   ///< The last incarnation that any member knows.
-    std::uint32_t known = 0;    ///< The last incarnation that this disk has announced, or 0 if no member was asked.
     /// The last wall-clock time that members saw from this node before the restart, capped at the members' current
     /// time. Timestamps continue from here if this node's clock has been set back.
     WallTime wall{0};
-    Epoch epoch{};                   ///< The latest epoch that any member has reported.
-    std::uint64_t lease = 0;         ///< The highest version counter that the disk had reserved before this start.
-    std::uint64_t lost_lease = 0;    ///< A higher reservation than `lease` that a member remembers, or 0.
-    std::uint32_t skipped_life = 0;  ///< An incarnation that a member saw but this disk never used, or 0.
-    /// If this disk is outdated, how far it is behind the members that reported so. It is 0 if that is unknown.
-    Duration members_lead{0};
-    LastRun last_run{};
+    Epoch epoch{};  ///< The latest epoch that any member has reported.
+    DiskRecord disk{};
+    DiskVerdict verdict{};
 
     /// Whether a member reports an incarnation or a counter lease of this node that the disk does not record. Unless
     /// the member's record is wrong, the disk is then an outdated copy.
-    bool is_older() const { return known != 0 && (latest > known || lost_lease != 0 || skipped_life != 0); }
-    /// Records a member's entry for this node, which has an incarnation or a lease that the disk does not know.
-    void add_evidence(const wire::RosterEntry& seen, WallTime now);
-    /// Whether other members may have purged tombstones that this outdated disk lacks, so that it could bring deleted
-    /// data back. A node that purges a tombstone has recorded a time at least half a grace period after the deletion
-    /// (watermark_writer.h). So there is no risk unless the members are at least that far ahead of this disk.
-    bool may_lack_purged_tombstones(Duration tombstone_grace) const {
-        return members_lead.us > 0 && members_lead.us >= tombstone_grace.us / 2;
-    }
-    /// Fails with conflict if the disk may lack tombstones that other members have purged.
-    Result<void> check_age(Duration tombstone_grace) const;
+    bool is_older() const { return verdict.state != DiskVerdict::State::current; }
+    /// Fails with conflict if the verdict forbids the start.
+    Result<void> check_start() const;
     /// Returns the record of this start to save in the watermark. `state` is the node metadata after the start.
     UnconfirmedStart unconfirmed_start(const ledger::State& state) const;
     /// Returns the message for the operator of a node that keeps running although is_older() is true.
@@ -57,15 +39,11 @@ struct RememberedIdentity {
     std::string refusal() const;
 };
 
-/// The incarnation that a starting node sends when it asks the members what they remember of it.
-inline constexpr std::uint32_t no_incarnation = 0;
-
 /// If the message is a starting node's question about its earlier runs, returns its gossip entry, or else nullptr.
 const wire::RosterEntry* asks_for_its_past(const wire::Sender& from, const wire::Message& message);
 /// Builds the answer that tells a starting node what this node remembers of it. The answer contains its gossip entry
 /// `known`, or the entry that it sent (`asker`) if `known` is null. If this node's disk records a later incarnation,
-/// that is sent instead, marked by heartbeat 0 and with `last_contact` in the field convergence_age. This node's own
-/// entry, `self`, is included to report its clock.
+/// that is sent instead, as a note (member_report.h). This node's own entry, `self`, is included to report its clock.
 wire::Message remembered(const ledger::State& state, const wire::RosterEntry* known, const wire::RosterEntry& asker,
                          const wire::RosterEntry& self, WallTime last_contact);
 /// The first protocol version in which a running node understands the message that noted_lease() builds.
@@ -76,8 +54,6 @@ wire::Message noted_lease(const ledger::Address& noted, WallTime last_contact);
 std::string incarnation_text(std::uint32_t life);
 /// Returns the error for an outdated data directory, given what the members remember and what the disk knows.
 std::string older_copy_words(View remembered, View known);
-/// Returns text such as "versions up to 1048600 of incarnation 2.5".
-std::string lease_text(std::uint64_t lease, std::uint32_t life);
 /// Whether the node metadata records an incarnation for every other member, as it does once all support that format.
 bool lives_are_noted(const ledger::State& state);
 

@@ -121,7 +121,7 @@ struct RosterEntry {
     std::uint64_t counters = 0;    ///< An upper bound on the counters of the node's versions, or 0 if unknown.
     std::uint64_t known = 0;       ///< Before the cluster has formed, a hash of the node IDs that it has heard of.
     /// The time since the node's least recently verified partition was found in sync with its other replicas. In an
-    /// entry with heartbeat 0, the field holds a point in time instead (node/remembered_identity.h).
+    /// entry with heartbeat 0, the field holds a point in time instead (node/member_report.h).
     Duration convergence_age{0};
     std::uint32_t refilling_milli = 0;  ///< The share of the ring that the node is still rebuilding, in thousandths.
     std::uint32_t expect = 0;           ///< Before the cluster has formed, the node's cluster.initial_size, or 0.

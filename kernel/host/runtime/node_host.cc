@@ -128,9 +128,9 @@ Result<void> NodeHost::make_node(const Start& start) {
     if (setup_.clustered) start.progress("checking this node's identity with the other nodes");
     const auto last_run = watermarks_.last_run(ledger_.state());
     if (!last_run) return last_run.error();
-    auto past = transports_.check_identity(ledger_.state(), clients_at_, *last_run, wall_now());
+    auto past = transports_.check_identity(ledger_.state(), clients_at_, *last_run, wall_now(),
+                                           node_limits(config_).tombstone_grace);
     if (!past) return past.error();
-    if (auto young = past->check_age(node_limits(config_).tombstone_grace); !young) return young;
     if (past->is_older()) log_.write(LogLevel::warn, past->warning());
     if (ledger_.state().agreed.members().size() == 1) past->wall = start.written;
     const node::EngineKeeps keeps = plugins_.engine_keeps();

@@ -84,10 +84,11 @@ PeerSelf PeerTransports::greeting_of(const wire::RosterEntry& self, std::uint32_
 
 Result<node::RememberedIdentity> PeerTransports::check_identity(const ledger::State& state,
                                                                 const std::string& clients_at,
-                                                                const node::LastRun& last_run, WallTime now) {
+                                                                const node::LastRun& last_run, WallTime now,
+                                                                Duration tombstone_grace) {
     if (!link_) return node::RememberedIdentity{};
     const wire::RosterEntry self = this->self(state, clients_at);
-    inquiry_.emplace(state, self, setup_.seeds, last_run, now);
+    inquiry_.emplace(state, self, setup_.seeds, last_run, now, tombstone_grace);
     background_->serve(greeting_of(self, node::no_incarnation));
     questions_.ask(*inquiry_, *background_);
     auto past = inquiry_->past();

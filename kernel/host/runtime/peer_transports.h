@@ -34,7 +34,8 @@ public:
     /// Asks the other members what they remember of this node, to detect restored data or a duplicate process. It
     /// blocks for seconds if no member answers. The errors are those of node::IdentityCheck::past().
     Result<node::RememberedIdentity> check_identity(const ledger::State& state, const std::string& clients_at,
-                                                    const node::LastRun& last_run, WallTime now);
+                                                    const node::LastRun& last_run, WallTime now,
+                                                    Duration tombstone_grace);
     /// Announces the node's new incarnation to the other members, and connects the transports to `loop`.
     Result<void> serve(const wire::RosterEntry& self, NodeLoop& loop);
     /// The address of another process that is known to run with this node's identity, or an empty string.

@@ -248,9 +248,9 @@ TEST(Gossip, WhoWasNotConfirmedHearsFromOthersThatItsDiskIsAnOlderCopy) {
     cluster.run(seconds(5));
     cluster.kill(3);
     cluster.is_confirmed = false;
-    EXPECT_EQ(cluster.add_node(3).members.newer_incarnation(), 0u);
+    EXPECT_TRUE(cluster.add_node(3).members.later_incarnations().empty());
     cluster.run(seconds(5));
-    EXPECT_EQ(cluster.at(3).members.newer_incarnation(), 0u) << "they remember the life it names";
+    EXPECT_TRUE(cluster.at(3).members.later_incarnations().empty()) << "they remember the life it names";
     cluster.kill(3);
     cluster.is_confirmed = true;
     cluster.add_node(3, 6);
@@ -258,7 +258,10 @@ TEST(Gossip, WhoWasNotConfirmedHearsFromOthersThatItsDiskIsAnOlderCopy) {
     cluster.kill(3);
     cluster.is_confirmed = false;
     cluster.add_node(3, 4);
-    EXPECT_TRUE(cluster.until([&] { return cluster.at(3).members.newer_incarnation() == 6; }, seconds(5)));
+    const auto& later = cluster.at(3).members.later_incarnations();
+    ASSERT_TRUE(cluster.until([&] { return !later.empty(); }, seconds(5)));
+    EXPECT_EQ(later.begin()->second, 6u);
+    EXPECT_EQ(cluster.at(3).members.live_peers(), 2u);
 }
 
 TEST(Gossip, WhoIsDownAndHasNoPlaceInTheRingIsForgottenByAll) {

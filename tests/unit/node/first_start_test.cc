@@ -115,13 +115,13 @@ TEST_F(NodeStartTest, ARestartedMemberKeepsItsVectorClockIdOnlyIfPeersConfirmIts
     begin_after_stop(6000);
     EXPECT_EQ(ledger_->state().keyed_life(), keyed) << "counters per key go on";
     past.is_confirmed = false;
-    past.latest = 7 << 16 | 3;
+    past.verdict.lost_incarnation = 7 << 16 | 3;
     begin_after_stop(7000);
     EXPECT_EQ(ledger_->state().incarnation, 8u) << "names that others remember are used up";
     EXPECT_EQ(ledger_->state().known_life(), ledger_->state().life());
     // Without an answer, the node keeps announcing its old incarnation, so members can still detect an outdated disk.
     const std::uint32_t known = ledger_->state().known_life();
-    past.latest = 0;
+    past.verdict = {};
     past.is_answered = false;
     begin_after_stop(8000);
     begin_after_stop(9000);
@@ -165,15 +165,15 @@ TEST_F(NodeStartTest, AnOutdatedDiskMarksAllRangesAsMissing) {
     stop_clean(20);
     node::RememberedIdentity past;
     past.is_answered = true;
-    past.known = past.latest = ledger_->state().known_life();
+    past.disk.incarnation = ledger_->state().known_life();
     ASSERT_TRUE(node::start_incarnation(*ledger_, keeps_, 1000, past));
     EXPECT_TRUE(ledger_->state().gaps.empty());
     stop_clean(30);
-    past.known = ledger_->state().known_life();
-    past.latest = past.known + 1;
+    past.disk.incarnation = ledger_->state().known_life();
+    past.verdict = {.state = node::DiskVerdict::State::suspect, .lost_incarnation = past.disk.incarnation + 1};
     ASSERT_TRUE(node::start_incarnation(*ledger_, keeps_, 1000, past));
     EXPECT_EQ(ledger_->state().gaps, base::TokenRanges{TokenRange{}}) << "it does not hold what it acknowledged since";
-    EXPECT_GT(ledger_->state().incarnation, ledger::incarnation_of(past.latest));
+    EXPECT_GT(ledger_->state().incarnation, ledger::incarnation_of(past.verdict.lost_incarnation));
 }
 
 TEST_F(NodeStartTest, AStartThatFailsToOpenTheEngineDoesNotRaiseTheIncarnation) {

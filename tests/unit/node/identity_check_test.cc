@@ -122,7 +122,7 @@ TEST(IdentityCheck, ALaterIncarnationKnownOnlyFromPeersDisksMarksTheDiskOutdated
     auto past = start.inquiry.past();
     ASSERT_TRUE(past) << "all may have been set back to copies made one after the other";
     EXPECT_FALSE(past->is_confirmed);
-    EXPECT_EQ(past->latest, first_incarnation * 3 | 5);
+    EXPECT_EQ(past->verdict.lost_incarnation, first_incarnation * 3 | 5);
     EXPECT_TRUE(past->is_older());
 }
 

@@ -18,7 +18,7 @@ protected:
     OutdatedDiskTest() {
         for (std::uint64_t node : {1u, 2u, 3u}) ring_.members.push_back(Member{NodeId{node}, "dc1", "r", 1});
         past_.is_answered = true;
-        past_.known = past_.latest = known;
+        past_.disk.incarnation = known;
     }
     void begin() { copy_.emplace(past_, life, dots_, seconds(600), gaps_, stage_.host->log()); }
     bool hear(std::uint64_t from, std::vector<wire::RosterMark> marks) {
@@ -57,7 +57,7 @@ TEST_F(OutdatedDiskTest, APeerThatKnowsALaterIncarnationMakesTheNodeMarkAllRange
 }
 
 TEST_F(OutdatedDiskTest, AMembersRecordOfHigherVersionCountersRevealsAnOutdatedDisk) {
-    past_.lease = 100;
+    past_.disk.lease = 100;
     begin();
     const auto hear_noted_lease = [this](std::uint32_t incarnation, std::uint64_t lease) {
         const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, lease}, WallTime{0});
@@ -72,13 +72,13 @@ TEST_F(OutdatedDiskTest, AMembersRecordOfHigherVersionCountersRevealsAnOutdatedD
 }
 
 TEST_F(OutdatedDiskTest, ANodeStopsIfAMemberShowsThatItsUnconfirmedDiskIsFiveMinutesOutOfDate) {
-    past_.lease = 100;
-    past_.last_run.until = WallTime{1};
+    past_.disk.lease = 100;
+    past_.disk.last_run.until = WallTime{1};
     const auto is_stopped_by = [this](std::uint32_t incarnation, std::int64_t newer_by) {
         begin();
-        const auto note =
-            node::noted_lease({self_, "host:1", "n1", incarnation, 101}, past_.last_run.until + seconds(newer_by));
-        copy_->hear(ring_, wire::Sender{NodeId{2}, 1}, note, self_, past_.last_run.until + seconds(3600));
+        const WallTime copied = past_.disk.last_run.until;
+        const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, 101}, copied + seconds(newer_by));
+        copy_->hear(ring_, wire::Sender{NodeId{2}, 1}, note, self_, copied + seconds(3600));
         return copy_->is_proven();
     };
     for (const std::uint32_t incarnation : {known, lost}) {
@@ -116,8 +116,14 @@ TEST_F(OutdatedDiskTest, AReportOfAnIncarnationAboveTheRunningOneDoesNotMarkTheD
     EXPECT_FALSE(gaps_.any());
 }
 
+TEST_F(OutdatedDiskTest, TheNodeIsSupersededIfHalfOfItsLivePeersGossipALaterIncarnation) {
+    begin();
+    EXPECT_EQ(copy_->superseding_incarnation({{NodeId{2}, life + 2}, {NodeId{3}, life + 1}}, 4), life + 2);
+    EXPECT_EQ(copy_->superseding_incarnation({{NodeId{2}, life + 2}, {NodeId{3}, life + 1}}, 5), 0u);
+}
+
 TEST_F(OutdatedDiskTest, AnOutdatedCopyFoundAtTheStartAppearsInTheStatus) {
-    past_.latest = lost;
+    past_.verdict = {.state = node::DiskVerdict::State::suspect, .lost_incarnation = lost};
     ledger::State state = stage_.ledger->state();
     ledger::open_gap(state, TokenRange{});
     ASSERT_TRUE(stage_.ledger->store_now(state));

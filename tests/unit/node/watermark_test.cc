@@ -55,12 +55,10 @@ TEST_F(Watermarks, TheStartFailsIfTheWatermarkIsOlderThanTheLastCleanStop) {
 TEST_F(Watermarks, AnOutdatedDiskIsRejectedOnlyIfTombstonesMayHaveBeenPurgedSinceItWasCopied) {
     ASSERT_TRUE(files_.write_both(last_));
     const auto starts = [&](WallTime last_contact, WallTime now) {
-        node::RememberedIdentity past;
-        past.known = 7;
-        past.last_run = *files_.last_run(state_);
-        const auto note = node::noted_lease({state_.node, "host:1", "n1", 7, 100}, last_contact);
-        past.add_evidence(std::get<wire::GossipDelta>(note).entries.front(), now);
-        return static_cast<bool>(past.check_age(seconds(600)));
+        const node::DiskInquiry inquiry{{7, 0, *files_.last_run(state_)}, std::nullopt, 1, seconds(600)};
+        const auto note = node::encode_note({}, {state_.node, "host:1", "n1", 7, 100}, last_contact);
+        const node::MemberReport report = node::decode_report(NodeId{2}, note, now);
+        return node::judge_disk(inquiry, {&report, 1}).state != node::DiskVerdict::State::outdated;
     };
     const WallTime soon = last_.written + seconds(299), late = last_.written + seconds(300), running{0};
     EXPECT_TRUE(starts(running, soon));
