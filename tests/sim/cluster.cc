@@ -93,6 +93,32 @@ void Cluster::draw() {
                                     " us", feed_faults_.is_routine ? ", routine" : "");
 }
 
+bool Cluster::has_fault(const std::string& kind) const {
+    Swarm swarm = swarm_;
+    Storm storm = storm_;
+    switch_off(kind, swarm, storm);
+    return swarm.describe() != swarm_.describe() || storm.describe() != storm_.describe();
+}
+
+void Cluster::schedule_outage(std::size_t place, Instant from, Instant until) {
+    Post& post = *posts_[place];
+    agenda_.at(from, [&post] {
+        post.is_returned = true;  // This keeps the simulator from restarting the machine.
+        post.machine->crash(Loss::nothing);
+    });
+    agenda_.at(until, [&post] {
+        post.is_returned = false;
+        post.machine->start();
+    });
+}
+
+void Cluster::suspend_autoscalers(Instant from, Instant until) {
+    for (auto& autoscaler : scaling_->operators) {
+        agenda_.at(from, [&autoscaler] { autoscaler.is_busy = true; });
+        agenda_.at(until, [&autoscaler] { autoscaler.is_busy = false; });
+    }
+}
+
 void Cluster::build() {
     bool merges = (capabilities_of(PluginKind::conflict_resolver, plan_.recipe.resolver) & merges_blind_writes) != 0;
     model_ = std::make_unique<Model>(merges, [this](const std::string& what) { complain(what); });

@@ -33,6 +33,12 @@ public:
     ~Cluster();
     Verdict run();
     const Verdict& verdict() const { return verdict_; }
+    /// Whether the seed has drawn this kind of fault, which is named as for `--without`.
+    bool has_fault(const std::string& kind) const;
+    /// Scripts a fault before run(): the machine at `place` is down from `from` until `until`.
+    void schedule_outage(std::size_t place, Instant from, Instant until);
+    /// Likewise keeps the autoscalers from asking for advice from `from` until `until`.
+    void suspend_autoscalers(Instant from, Instant until);
 
 private:
     /// One machine, with what is its own.

@@ -26,6 +26,8 @@ void KeyStage::build(Cast cast, Sabotage sabotage) {
     swarm_.limits.convergence_target = seconds(3);
     swarm_.limits.tombstone_grace = seconds(10);
     if (!cast.has_hints) swarm_.limits.hint_bytes = 0;
+    swarm_.limits.context_actors = cast.context_actors;
+    swarm_.limits.tracked_keys_most = cast.tracked_keys_most;
     swarm_.engine_settings = {{"memtable_bytes", "64KiB"},     {"log_segment_bytes", "16KiB"},
                               {"log_reserve_bytes", "4KiB"},   {"block_cache_bytes", "16KiB"},
                               {"disk_reserve_bytes", "64KiB"}, {"sweep_interval", "1s"},
@@ -38,6 +40,7 @@ void KeyStage::build(Cast cast, Sabotage sabotage) {
         founders.push_back(Member{NodeId{2 + place}, usual.datacentre, usual.rack, 1});
     Recipe recipe;
     recipe.engine = "lsm";
+    recipe.resolver = cast.resolver;
     recipe.sabotage = sabotage;
     recipe.has_feed_files = cast.has_feed;
     for (std::size_t place = 0; place <= last; ++place) {
@@ -49,6 +52,11 @@ void KeyStage::build(Cast cast, Sabotage sabotage) {
         seat.expect = cast.owners + 1;
         seat.replace_dead_node_after = seconds(1);
         seat.joins = place >= cast.owners && place != last;
+        seat.gossips_large = cast.gossips_large;
+        if (seat.joins && cast.has_one_new_machine) {
+            seat.machine = "box";
+            seat.machine_nodes = cast.newcomers;
+        }
         if (!seat.joins) {
             seat.node = NodeId{place == last ? 1 : 2 + place};
             seat.founders = founders;
@@ -105,8 +113,9 @@ bool KeyStage::intercepts(std::size_t to, const wire::Sender& sender, const wire
     const std::size_t from = (*machine)->place();
     if (wire::holds_one_of<wire::GroupRequest, wire::HashRequest, wire::FetchRequest, wire::PushEntries>(message))
         return !comparing_.contains(from) || !comparing_.contains(to);
-    if (wire::holds_one_of<wire::Prepare, wire::Accept>(message))
-        return may_move_ != Move::arrived && (*machine)->moves() && move_at(**machine) == may_move_;
+    if (wire::holds_one_of<wire::Prepare, wire::Accept>(message) && may_move_ != Move::arrived && (*machine)->moves() &&
+        move_at(**machine) == may_move_)
+        return true;
     const bool is_write = wire::holds_one_of<serial::SerialWrite, wire::WriteRequest>(message);
     if ((is_write && late_receiver_ == to) || !holds_back(from, to, message)) return false;
     if (!is_write) return true;
@@ -147,19 +156,22 @@ void KeyStage::copy(std::size_t from, std::size_t to) {
 
 // Control of ring changes
 
-OwnedAnswer KeyStage::administer(port::AdminRequest order) {
+OwnedAnswer KeyStage::ask_driver(port::AdminRequest order) {
     const auto answer = std::make_shared<std::optional<OwnedAnswer>>();
     driver().administer(std::move(order), [answer](const OwnedAnswer& given) { *answer = given; });
-    if (!wait_until(patience, [&answer] { return answer->has_value(); })) return {};
-    if ((*answer)->kind != OwnedAnswer::Kind::reply)
-        complain("the operator is refused: " + (*answer)->failure.error.detail);
-    return **answer;
+    return wait_until(patience, [&answer] { return answer->has_value(); }) ? **answer : OwnedAnswer{};
+}
+
+OwnedAnswer KeyStage::administer(port::AdminRequest order) {
+    OwnedAnswer answer = ask_driver(std::move(order));
+    if (answer.kind != OwnedAnswer::Kind::reply) complain("the operator is refused: " + answer.failure.error.detail);
+    return answer;
 }
 
 void KeyStage::change_ring(server::RingRequest request) {
     trace_.note(agenda_.now(), "STAGE the ring changes");
     may_move_ = Move::planned;
-    request.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk"};
+    request.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk", "few-machines", "lost-writes"};
     const OwnedAnswer planned = administer({server::ChangeRing{request}});
     if (request.action == server::RingRequest::Action::plan && planned.ring) {
         server::RingRequest commit;

@@ -26,6 +26,11 @@ public:
         std::uint32_t newcomers = 0;
         bool has_feed = false;
         bool has_hints = true;
+        bool gossips_large = false;        ///< The nodes gossip and purge as those of a large cluster do.
+        bool has_one_new_machine = false;  ///< The newcomers all run on the machine "box".
+        const char* resolver = "dotted_version_vector";
+        std::uint32_t context_actors = port::Limits{}.context_actors;
+        std::uint32_t tracked_keys_most = port::Limits{}.tracked_keys_most;
     };
     /// The stages of moving the key's partition. New replicas get writes from `joint` on, and reads from `switched` on.
     enum class Move : std::uint8_t { planned, joint, switched, arrived };
@@ -48,6 +53,7 @@ public:
     void let_move(Move until);
 
     Machine& at(std::size_t place) { return *machines_[place]; }
+    Machine& driver() { return *machines_.back(); }
     /// Starts the machines that are down, and gives the others time to notice.
     void start_all();
     /// Cuts the power of these machines and starts them again.
@@ -64,12 +70,17 @@ protected:
     /// Creates the table and chooses the key. From then on, the script decides which messages arrive.
     void begin(port::CreateTable order);
     /// Returns true to withhold a message, as a stalled connection would. It is not called for the messages of
-    /// anti-entropy or of ring changes.
+    /// anti-entropy, or for those that would move a partition too far.
     virtual bool holds_back(std::size_t from, std::size_t to, const wire::Message& message) = 0;
     bool wait_until(Duration most, const std::function<bool()>& is_so);
+    /// Sends an admin call through the last machine, and returns its answer.
+    OwnedAnswer ask_driver(port::AdminRequest order);
+    /// Does the same, but complains of a refusal.
     OwnedAnswer administer(port::AdminRequest order);
     void complain(const std::string& what);
-    Machine& driver() { return *machines_.back(); }
+    /// Changes a setting of the plugins. A machine reads it when it next starts.
+    void configure(const std::string& name, const std::string& value) { swarm_.engine_settings[name] = value; }
+    Network& network() { return network_; }
     Move move_at(const Machine& machine) const;
     Places all() const;
 

@@ -194,7 +194,9 @@ TEST_P(LostMajority, RecoverySucceedsWithCorrectCodeAndFailsWithTheInjectedBug) 
     for (std::uint64_t seed = 1; seed <= seeds; ++seed)
         EXPECT_EQ(StoryRunner(GetParam().story, seed, Sabotage::none).run(), "") << "seed " << seed;
     if (GetParam().planted == Sabotage::none) return;
-    const std::string complaint = StoryRunner(GetParam().story, 2, GetParam().planted).run();
+    std::string complaint;
+    for (std::uint64_t seed = 1; seed <= 20 && complaint.empty(); ++seed)
+        complaint = StoryRunner(GetParam().story, seed, GetParam().planted).run();
     EXPECT_NE(complaint, "");
     RecordProperty("complaint", complaint);
 }

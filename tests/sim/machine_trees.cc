@@ -71,8 +71,7 @@ void Machine::remember_trees() {
 /// Loads the saved Merkle trees. With an injected bug, it first puts wrong leaves with valid checksums into the file.
 Result<void> Machine::load_trees(const ledger::State& state, bool kept) {
     trees_ = std::make_unique<repair::TreeFile>(*ledger_disk_);
-    // If this seed saves no trees, skip loading them. Extra disk calls would change the runs of recorded seeds.
-    if (!kept || (!swarm_.saves_trees && !state.clean)) return trees_->remove();
+    if (!kept) return trees_->remove();
     const bool tears = recipe_.sabotage == Sabotage::accept_torn_save && !state.clean;
     std::vector<repair::SavedBucket> buckets = std::exchange(unsynced_trees_, {});
     if (auto loaded = trees_->load(state, *engine_); !loaded || (!tears && buckets.empty())) return loaded;

@@ -1,4 +1,5 @@
 // Runs one seed, and reports a violated invariant as that run's failure instead of aborting the process.
+#include <algorithm>
 #include <csetjmp>
 #include <string>
 
@@ -38,6 +39,20 @@ Verdict run_checked(const Plan& plan) {
     return verdict;
 }
 
+/// If the seed's cluster lacks a fault of `plan.with`, replaces the seed by one derived from it that has them all.
+/// Returns false if there is none. Faults are drawn before a run begins, so the choice does not depend on the kernel.
+bool choose_seed(Plan& plan) {
+    SeededRandom derived(plan.seed ^ 0x77697468);
+    Plan quiet = plan;
+    quiet.verbose = false;
+    for (int tries = 0; tries < 10'000; ++tries, plan.seed = quiet.seed = derived.next()) {
+        const Cluster cluster(quiet);
+        if (std::ranges::all_of(plan.with, [&](const std::string& kind) { return cluster.has_fault(kind); }))
+            return true;
+    }
+    return false;
+}
+
 }  // namespace
 
 Verdict run(const Plan& plan) {
@@ -45,6 +60,11 @@ Verdict run(const Plan& plan) {
     std::vector<std::string> partitioners = plugin_names(PluginKind::partitioner);
     if (plan.recipe.partitioner == "any")
         drawn.recipe.partitioner = partitioners[SeededRandom(plan.seed).below(partitioners.size())];
+    if (!plan.with.empty() && !choose_seed(drawn)) {
+        Verdict verdict;
+        verdict.complaint = "no seed has all the faults that --with names";
+        return verdict;
+    }
     return drawn.cluster ? run_checked<Cluster>(drawn) : run_checked<World>(drawn);
 }
 

@@ -1,376 +1,184 @@
-// The checker is proven by bugs planted on purpose: each must be caught, by a seed that is clean without it.
+// Shows that the simulator's checks can fail: each injected bug must be caught by a seed that is clean without it.
+//
+// A test tries one seed after another, so it does not depend on the trace of any seed. This file therefore lists only
+// bugs that many seeds catch. The others have scripted plays, as README.md explains.
 #include <gtest/gtest.h>
 
-#include <cstdio>
 #include <cstdlib>
-#include <optional>
+#include <iterator>
+#include <map>
+#include <sstream>
 
+#include "cluster.h"
 #include "verdict.h"
+#include "words.h"
 
 namespace ashlar::sim {
 namespace {
 
+/// A bug that one seed in ten catches escapes this many seeds with a probability below one in a billion.
+constexpr std::uint64_t seeds_max = 200;
+
 struct Planted {
     Sabotage sabotage;
     const char* name;
-    std::uint64_t first_seed;
+    const char* options;         ///< The options of ashlar-sim that select the seeds.
+    const char* complaint = "";  ///< If not empty, only a complaint that contains this text counts.
 };
 
-class PlantedBug : public testing::TestWithParam<Planted> {};
+void PrintTo(const Planted& row, std::ostream* out) {
+    *out << row.name << " " << row.options;
+}
 
-/// A planted bug is let past the kernel's invariants, because it is meant to prove the simulator's own checkers.
-Plan plan_with(std::uint64_t seed, Sabotage sabotage) {
+Plan plan_of(const char* options, std::uint64_t seed = 1) {
+    std::istringstream text(options);
+    const std::vector<std::string> words{std::istream_iterator<std::string>(text), {}};
     Plan plan;
     plan.seed = seed;
     plan.recipe.engine = "lsm";
-    plan.recipe.sabotage = sabotage;
-    plan.ignores_invariants = sabotage != Sabotage::none;
-    // These change the course of every run, and a search for new seeds takes an hour.
-    plan.without = {"saved_trees", "tree_lookups", "rebalance_rate", "patience"};
+    for (std::size_t at = 0, taken = 0; at < words.size(); at += taken) {
+        taken = take_words(std::span(words).subspan(at), plan);
+        if (taken != 0) continue;
+        ADD_FAILURE() << "unknown option " << words[at];
+        break;
+    }
     return plan;
 }
 
-Verdict run(std::uint64_t seed, Sabotage sabotage) {
-    return run(plan_with(seed, sabotage));
-}
-
-Verdict run_cluster(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan = plan_with(seed, sabotage);
-    if (sabotage == Sabotage::forget_past_sums) plan.recipe.resolver = "crdt";
-    plan.cluster = true;
-    return run(plan);
-}
-
-TEST_P(PlantedBug, IsCaughtBySeedsThatAreCleanWithoutIt) {
-    constexpr std::uint64_t seeds_max = 100;
-    for (std::uint64_t seed = GetParam().first_seed; seed < GetParam().first_seed + seeds_max; ++seed) {
-        if (!run(seed, GetParam().sabotage).complaint) continue;
-        RecordProperty("seed", std::to_string(seed));
-        Verdict honest = run(seed, Sabotage::none);
-        EXPECT_FALSE(honest.complaint) << "seed " << seed << ": " << *honest.complaint;
-        return;
+/// Returns the first seed that catches the bug with the expected complaint, or 0 if none does.
+std::uint64_t first_catching_seed(const Planted& planted, bool ignores_invariants) {
+    Plan plan = plan_of(planted.options);
+    plan.recipe.sabotage = planted.sabotage;
+    plan.ignores_invariants = ignores_invariants;
+    for (; plan.seed <= seeds_max; ++plan.seed) {
+        const std::optional<std::string> complaint = run(plan).complaint;
+        if (!complaint || complaint->find(planted.complaint) == std::string::npos) continue;
+        if (!ignores_invariants && !complaint->starts_with("invariant violated: ")) continue;
+        testing::Test::RecordProperty("seed", std::to_string(plan.seed));
+        return plan.seed;
     }
-    FAIL() << seeds_max << " seeds did not notice";
+    return 0;
 }
 
-INSTANTIATE_TEST_SUITE_P(All, PlantedBug,
-                         testing::Values(Planted{Sabotage::acknowledge_before_sync, "acknowledge_before_sync", 1000},
-                                         Planted{Sabotage::reuse_counters, "reuse_counters", 1000},
-                                         Planted{Sabotage::last_writer_wins, "last_writer_wins", 1000},
-                                         Planted{Sabotage::drop_tombstones, "drop_tombstones", 1000},
-                                         Planted{Sabotage::forget_requests, "forget_requests", 1000}),
-                         [](const auto& param) { return std::string(param.param.name); });
+/// Returns the complaint of a run without a bug, or an empty string. Many bugs share such a run, so it is remembered.
+const std::string& honest_complaint(const Plan& plan) {
+    static std::map<std::string, std::string> complaints;
+    const auto [at, is_new] = complaints.try_emplace(words_for(plan));
+    if (is_new) at->second = run(plan).complaint.value_or("");
+    return at->second;
+}
 
-class PlantedInCluster : public testing::TestWithParam<Planted> {};
+std::string name_of_row(const testing::TestParamInfo<Planted>& row) {
+    return row.param.name;
+}
 
-/// The recorded seed, if it still notices; else the first of a thousand, so that a change of the kernel does not break
-/// the test of the checker. With ASHLAR_SIM_SEARCH set always the first of a thousand, to be recorded here.
-std::optional<std::uint64_t> noticing_seed(const Planted& planted, Verdict (*run_one)(std::uint64_t, Sabotage)) {
-    constexpr std::uint64_t seeds_max = 1000;
-    bool search = std::getenv("ASHLAR_SIM_SEARCH") != nullptr;
-    if (!search && run_one(planted.first_seed, planted.sabotage).complaint) return planted.first_seed;
-    for (std::uint64_t seed = 1; seed <= seeds_max; ++seed) {
-        if (!run_one(seed, planted.sabotage).complaint) continue;
-        std::printf("%s: seed %llu notices\n", planted.name, static_cast<unsigned long long>(seed));
-        return seed;
+#define BUG(bug, ...)                    \
+    Planted {                            \
+        Sabotage::bug, #bug, __VA_ARGS__ \
     }
-    return std::nullopt;
+
+class PlantedBug : public testing::TestWithParam<Planted> {};
+
+TEST_P(PlantedBug, IsCaughtByASeedThatIsCleanWithoutIt) {
+    // The bug is let past the kernel's invariants, because it is meant to prove the simulator's own checks.
+    const std::uint64_t seed = first_catching_seed(GetParam(), true);
+    ASSERT_NE(seed, 0u) << "none of " << seeds_max << " seeds caught the bug";
+    const Plan honest = plan_of(GetParam().options, seed);
+    EXPECT_EQ(honest_complaint(honest), "") << "ashlar-sim " << words_for(honest);
 }
 
-TEST_P(PlantedInCluster, IsCaughtByASeedThatIsCleanWithoutIt) {
-    auto seed = noticing_seed(GetParam(), run_cluster);
-    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
-    Verdict honest = run_cluster(*seed, Sabotage::none);
-    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
-}
+constexpr const char* single = "";
+constexpr const char* cluster = "--nodes 3 --seconds 20 --without tables";
+constexpr const char* moving = "--nodes 3 --seconds 20 --without tables --with ring";
+constexpr const char* groups = "--groups --nodes 3 --seconds 12";
+constexpr const char* serial = "--serial --nodes 3 --seconds 20 --without tables";
 
-INSTANTIATE_TEST_SUITE_P(All, PlantedInCluster,
-                         testing::Values(Planted{Sabotage::acknowledge_before_sync, "acknowledge_before_sync", 1},
-                                         Planted{Sabotage::reuse_counters, "reuse_counters", 1},
-                                         Planted{Sabotage::last_writer_wins, "last_writer_wins", 1},
-                                         Planted{Sabotage::drop_tombstones, "drop_tombstones", 1},
-                                         Planted{Sabotage::forget_requests, "forget_requests", 8},
-                                         Planted{Sabotage::forget_hint_early, "forget_hint_early", 21},
-                                         Planted{Sabotage::vote_twice, "vote_twice", 14},
-                                         Planted{Sabotage::forget_tombstones_early, "forget_tombstones_early", 7},
-                                         Planted{Sabotage::skip_bucket, "skip_bucket", 7},
-                                         Planted{Sabotage::hash_without_context, "hash_without_context", 7},
-                                         Planted{Sabotage::make_twice, "make_twice", 98},
-                                         Planted{Sabotage::trust_old_copy, "trust_old_copy", 93},
-                                         Planted{Sabotage::answer_older_term, "answer_older_term", 34},
-                                         Planted{Sabotage::switch_unproven, "switch_unproven", 13},
-                                         Planted{Sabotage::skip_next_owner, "skip_next_owner", 23},
-                                         Planted{Sabotage::release_early, "release_early", 126},
-                                         Planted{Sabotage::drop_before_copied, "drop_before_copied", 106},
-                                         Planted{Sabotage::trust_missing_data, "trust_missing_data", 476},
-                                         Planted{Sabotage::count_next_early, "count_next_early", 126},
-                                         Planted{Sabotage::purge_without_next, "purge_without_next", 7},
-                                         Planted{Sabotage::two_on_one_node, "two_on_one_node", 1},
-                                         Planted{Sabotage::fill_unsynced, "fill_unsynced", 1},
-                                         Planted{Sabotage::prove_unequal, "prove_unequal", 13},
-                                         Planted{Sabotage::forget_protocols, "forget_protocols", 55},
-                                         Planted{Sabotage::wait_for_dead, "wait_for_dead", 7},
-                                         Planted{Sabotage::deal_anew, "deal_anew", 12},
-                                         Planted{Sabotage::lose_silently, "lose_silently", 1081},
-                                         Planted{Sabotage::cancel_tables, "cancel_tables", 1},
-                                         Planted{Sabotage::count_returned, "count_returned", 16},
-                                         Planted{Sabotage::forget_actors_unproven, "forget_actors_unproven", 39},
-                                         Planted{Sabotage::keep_old_lists, "keep_old_lists", 3},
-                                         Planted{Sabotage::miss_rack, "miss_rack", 12},
-                                         Planted{Sabotage::shift_halves, "shift_halves", 7},
-                                         Planted{Sabotage::overwrite_unread, "overwrite_unread", 11},
-                                         Planted{Sabotage::forget_past_sums, "forget_past_sums", 11},
-                                         Planted{Sabotage::forget_request_records, "forget_request_records", 266},
-                                         Planted{Sabotage::skip_first_write, "skip_first_write", 1},
-                                         Planted{Sabotage::revive_by_old_mark, "revive_by_old_mark", 5},
-                                         Planted{Sabotage::keep_withdrawn_accusation, "keep_withdrawn_accusation", 5},
-                                         Planted{Sabotage::leave_out_member, "leave_out_member", 20},
-                                         Planted{Sabotage::clear_in_other_ring, "clear_in_other_ring", 47},
-                                         Planted{Sabotage::ignore_overflow, "ignore_overflow", 20}),
-                         [](const auto& param) { return std::string(param.param.name); });
+INSTANTIATE_TEST_SUITE_P(OneNode, PlantedBug,
+                         testing::Values(BUG(acknowledge_before_sync, single), BUG(reuse_counters, single),
+                                         BUG(last_writer_wins, single), BUG(drop_tombstones, single),
+                                         BUG(forget_requests, single)),
+                         name_of_row);
 
-class PlantedInSavedTrees : public testing::TestWithParam<Planted> {};
-
-Verdict run_with_saved_trees(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan = plan_with(seed, sabotage);
-    plan.cluster = true;
-    plan.without = {"patience"};
-    return run(plan);
-}
-
-TEST_P(PlantedInSavedTrees, IsCaughtByASeedThatIsCleanWithoutIt) {
-    const auto seed = noticing_seed(GetParam(), run_with_saved_trees);
-    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
-    const Verdict honest = run_with_saved_trees(*seed, Sabotage::none);
-    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
-}
-
-INSTANTIATE_TEST_SUITE_P(All, PlantedInSavedTrees,
-                         testing::Values(Planted{Sabotage::drop_dirty_marks, "drop_dirty_marks", 1},
-                                         Planted{Sabotage::accept_torn_save, "accept_torn_save", 55},
-                                         Planted{Sabotage::save_unsynced, "save_unsynced", 24}),
-                         [](const auto& param) { return std::string(param.param.name); });
-
-class PlantedWhereSizeFollowsLoad : public testing::TestWithParam<Planted> {};
-
-Verdict run_scaling(std::uint64_t seed, Sabotage sabotage, bool in_days) {
-    Plan plan = plan_with(seed, sabotage);
-    plan.cluster = plan.scales = true;
-    // A cluster must have grown before it can shrink, and a node be down just then.
-    if (in_days) plan.days = 2;
-    return run(plan);
-}
-
-TEST_P(PlantedWhereSizeFollowsLoad, IsCaughtByASeedThatIsCleanWithoutIt) {
-    Verdict (*run_one)(std::uint64_t, Sabotage) = [](std::uint64_t seed, Sabotage sabotage) {
-        return run_scaling(seed, sabotage, false);
-    };
-    if (GetParam().sabotage == Sabotage::shrink_while_down)
-        run_one = [](std::uint64_t seed, Sabotage sabotage) { return run_scaling(seed, sabotage, true); };
-    const auto seed = noticing_seed(GetParam(), run_one);
-    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
-    const Verdict honest = run_one(*seed, Sabotage::none);
-    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
-}
-
-INSTANTIATE_TEST_SUITE_P(All, PlantedWhereSizeFollowsLoad,
-                         testing::Values(Planted{Sabotage::hire_twice, "hire_twice", 46},
-                                         Planted{Sabotage::shrink_while_down, "shrink_while_down", 5}),
-                         [](const auto& param) { return std::string(param.param.name); });
-
-class PlantedInRights : public testing::TestWithParam<Planted> {};
-
-Verdict run_with_rights(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan = plan_with(seed, sabotage);
-    plan.cluster = plan.rights = true;
-    return run(plan);
-}
-
-TEST_P(PlantedInRights, IsCaughtByASeedThatIsCleanWithoutIt) {
-    const auto seed = noticing_seed(GetParam(), run_with_rights);
-    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
-    const Verdict honest = run_with_rights(*seed, Sabotage::none);
-    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
-}
-
-INSTANTIATE_TEST_SUITE_P(All, PlantedInRights,
-                         testing::Values(Planted{Sabotage::keep_old_rights, "keep_old_rights", 1},
-                                         Planted{Sabotage::inherit_rights, "inherit_rights", 4}),
-                         [](const auto& param) { return std::string(param.param.name); });
-
-class PlantedInMachines : public testing::TestWithParam<Planted> {};
-
-Verdict run_with_machines(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan = plan_with(seed, sabotage);
-    plan.cluster = plan.machines = true;
-    return run(plan);
-}
-
-TEST_P(PlantedInMachines, IsCaughtByASeedThatIsCleanWithoutIt) {
-    const auto seed = noticing_seed(GetParam(), run_with_machines);
-    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
-    const Verdict honest = run_with_machines(*seed, Sabotage::none);
-    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
-}
-
-INSTANTIATE_TEST_SUITE_P(All, PlantedInMachines,
-                         testing::Values(Planted{Sabotage::forget_machines, "forget_machines", 4},
-                                         Planted{Sabotage::leave_one_of_machine, "leave_one_of_machine", 40}),
-                         [](const auto& param) { return std::string(param.param.name); });
-
-class PlantedInGroups : public testing::TestWithParam<Planted> {};
-
-Verdict run_with_groups(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan = plan_with(seed, sabotage);
-    plan.cluster = plan.groups = true;
-    plan.nodes = 3;
-    plan.length = seconds(12);
-    return run(plan);
-}
-
-TEST_P(PlantedInGroups, IsCaughtByASeedThatIsCleanWithoutIt) {
-    const auto seed = noticing_seed(GetParam(), run_with_groups);
-    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
-    const Verdict honest = run_with_groups(*seed, Sabotage::none);
-    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
-}
-
-INSTANTIATE_TEST_SUITE_P(All, PlantedInGroups,
-                         testing::Values(Planted{Sabotage::expired_beats_touch, "expired_beats_touch", 4},
-                                         Planted{Sabotage::touch_told_unstored, "touch_told_unstored", 6},
-                                         Planted{Sabotage::touch_makes_version, "touch_makes_version", 6},
-                                         Planted{Sabotage::list_misses_first, "list_misses_first", 2},
-                                         Planted{Sabotage::list_includes_end, "list_includes_end", 2},
-                                         Planted{Sabotage::list_trusts_digest, "list_trusts_digest", 72},
-                                         Planted{Sabotage::skip_slices, "skip_slices", 3},
-                                         Planted{Sabotage::touch_needs_own_disk, "touch_needs_own_disk", 1}),
-                         [](const auto& param) { return std::string(param.param.name); });
-
-class PlantedInSerial : public testing::TestWithParam<Planted> {};
-
-Verdict run_with_serial(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan = plan_with(seed, sabotage);
-    plan.cluster = plan.serial = true;
-    plan.without.emplace_back("wrong_clock");
-    return run(plan);
-}
-
-TEST_P(PlantedInSerial, IsCaughtByASeedThatIsCleanWithoutIt) {
-    const auto seed = noticing_seed(GetParam(), run_with_serial);
-    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
-    const Verdict honest = run_with_serial(*seed, Sabotage::none);
-    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
-}
-
-INSTANTIATE_TEST_SUITE_P(All, PlantedInSerial,
-                         testing::Values(Planted{Sabotage::acknowledge_before_sync, "acknowledge_before_sync", 2},
-                                         Planted{Sabotage::forget_tombstones_early, "forget_tombstones_early", 10},
-                                         Planted{Sabotage::forget_promises, "forget_promises", 7},
-                                         Planted{Sabotage::read_without_promise, "read_without_promise", 2},
-                                         Planted{Sabotage::answer_alone, "answer_alone", 16},
-                                         Planted{Sabotage::read_nothing_first, "read_nothing_first", 1},
-                                         Planted{Sabotage::show_minority, "show_minority", 84},
-                                         Planted{Sabotage::forget_ids, "forget_ids", 1},
-                                         Planted{Sabotage::forget_refusal, "forget_refusal", 26},
-                                         Planted{Sabotage::skip_expiry, "skip_expiry", 57},
-                                         Planted{Sabotage::not_yet_is_no, "not_yet_is_no", 1}),
-                         [](const auto& param) { return std::string(param.param.name); });
-
-TEST(Simulator, AnIncrementThatIsAppliedTwiceIsNoticed) {
-    Plan plan;
-    plan.recipe.engine = "lsm";
-    plan.recipe.sabotage = Sabotage::forget_ids;
-    plan.cluster = plan.serial = plan.counters = true;
-    for (plan.seed = 1; plan.seed <= 20; ++plan.seed)
-        if (run(plan).complaint.value_or("").find("counter-") != std::string::npos) return;
-    FAIL() << "20 seeds did not notice";
-}
-
-Verdict run_with_counters(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan = plan_with(seed, sabotage);
-    plan.cluster = plan.serial = plan.counters = true;
-    return run(plan);
-}
-
-TEST(Simulator, AHistoryThatIsJoinedAtTheWrongMarkerIsNoticed) {
-    const auto seed = noticing_seed(Planted{Sabotage::reuse_marker, "reuse_marker", 17}, run_with_counters);
-    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
-    EXPECT_FALSE(run_with_counters(*seed, Sabotage::none).complaint) << "seed " << *seed;
-}
-
-class PlantedWithWrongClocks : public testing::TestWithParam<Planted> {};
-
-Verdict run_with_wrong_clocks(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan = plan_with(seed, sabotage);
-    plan.cluster = plan.serial = true;
-    return run(plan);
-}
-
-TEST_P(PlantedWithWrongClocks, IsCaughtByASeedThatIsCleanWithoutIt) {
-    const auto seed = noticing_seed(GetParam(), run_with_wrong_clocks);
-    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
-    const Verdict honest = run_with_wrong_clocks(*seed, Sabotage::none);
-    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
-}
-
-INSTANTIATE_TEST_SUITE_P(All, PlantedWithWrongClocks,
-                         testing::Values(Planted{Sabotage::trust_purge_time, "trust_purge_time", 6},
-                                         Planted{Sabotage::clock_stays_ahead, "clock_stays_ahead", 13},
-                                         Planted{Sabotage::forget_distant_ids, "forget_distant_ids", 17},
-                                         Planted{Sabotage::one_mark_for_ids, "one_mark_for_ids", 80}),
-                         [](const auto& param) { return std::string(param.param.name); });
-
-struct Stopped {
-    Planted planted;
-    const char* mode;  ///< "single", "cluster" or "serial"
-    const char* invariant;
+constexpr Planted in_clusters[] = {
+    BUG(last_writer_wins, cluster),
+    BUG(two_on_one_node, cluster),
+    BUG(skip_first_write, cluster),
+    BUG(drop_dirty_marks, cluster),
+    BUG(fill_unsynced, moving),
+    BUG(shift_halves, "--nodes 5 --seconds 20 --without tables --with doubling"),
+    BUG(hire_twice, "--days 1"),
+    BUG(keep_old_rights, "--rights --nodes 3 --seconds 20 --without tables"),
+    BUG(inherit_rights, "--rights --nodes 3 --without tables"),
+    BUG(forget_machines, "--machines --seconds 10 --without tables"),
 };
+INSTANTIATE_TEST_SUITE_P(Cluster, PlantedBug, testing::ValuesIn(in_clusters), name_of_row);
 
-class PlantedAgainstAnInvariant : public testing::TestWithParam<Stopped> {};
+constexpr Planted in_groups[] = {
+    BUG(expired_beats_touch, groups),  BUG(touch_told_unstored, groups), BUG(touch_makes_version, groups),
+    BUG(list_misses_first, groups),    BUG(list_includes_end, groups),   BUG(skip_slices, groups),
+    BUG(touch_needs_own_disk, groups),
+};
+INSTANTIATE_TEST_SUITE_P(Groups, PlantedBug, testing::ValuesIn(in_groups), name_of_row);
+
+constexpr Planted in_serial_tables[] = {
+    BUG(read_without_promise, serial),
+    BUG(read_nothing_first, serial),
+    BUG(forget_ids, serial),
+};
+INSTANTIATE_TEST_SUITE_P(Serial, PlantedBug, testing::ValuesIn(in_serial_tables), name_of_row);
+
+INSTANTIATE_TEST_SUITE_P(Counters, PlantedBug, testing::Values(BUG(forget_ids, "--counters", "counter-")), name_of_row);
+
+class PlantedAgainstAnInvariant : public testing::TestWithParam<Planted> {};
 
 TEST_P(PlantedAgainstAnInvariant, StopsAtThatInvariant) {
-    const auto& [planted, mode, invariant] = GetParam();
-    Plan plan = plan_with(planted.first_seed, planted.sabotage);
-    plan.ignores_invariants = false;
-    plan.cluster = View(mode) != "single";
-    plan.serial = View(mode) == "serial";
-    if (plan.serial) plan.without.emplace_back("wrong_clock");
-    if (View(mode) == "saved") plan.without.clear();
-    for (; plan.seed < planted.first_seed + 100; ++plan.seed) {
-        const std::string complaint = run(plan).complaint.value_or("");
-        if (complaint.starts_with("invariant violated: ") && complaint.find(invariant) != std::string::npos) return;
-    }
-    FAIL() << "a hundred seeds did not stop at the invariant";
+    EXPECT_NE(first_catching_seed(GetParam(), false), 0u) << "none of " << seeds_max << " seeds stopped there";
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    All, PlantedAgainstAnInvariant,
-    testing::Values(Stopped{{Sabotage::reuse_counters, "reuse_counters", 1000}, "single", "version counter"},
-                    Stopped{{Sabotage::drop_tombstones, "drop_tombstones", 1000}, "single", "higher sequence number"},
-                    Stopped{{Sabotage::two_on_one_node, "two_on_one_node", 1}, "cluster", "distinct nodes"},
-                    Stopped{{Sabotage::forget_promises, "forget_promises", 7}, "serial", "lease on serial ballots"},
-                    Stopped{{Sabotage::skip_expiry, "skip_expiry", 57}, "serial", "higher sequence number"},
-                    Stopped{{Sabotage::trust_earlier_owners, "trust_earlier_owners", 1}, "serial", "higher epoch"},
-                    Stopped{{Sabotage::forget_purge, "forget_purge", 6}, "serial", "higher epoch"},
-                    Stopped{{Sabotage::skip_bucket, "skip_bucket", 1}, "cluster", "every stored value counts"},
-                    Stopped{{Sabotage::hash_without_context, "hash_without_context", 7}, "cluster",
-                            "whole entry of its resolver"},
-                    Stopped{{Sabotage::drop_dirty_marks, "drop_dirty_marks", 1}, "saved",
-                            "a dirty mark is stored after"},
-                    Stopped{{Sabotage::keep_old_lists, "keep_old_lists", 3}, "cluster", "a member of its ring"},
-                    Stopped{{Sabotage::forget_protocols, "forget_protocols", 55}, "cluster", "recorded protocol"}),
-    [](const auto& param) { return std::string(param.param.planted.name); });
+constexpr Planted against_invariants[] = {
+    BUG(reuse_counters, single, "version counter"),
+    BUG(drop_tombstones, single, "higher sequence number"),
+    BUG(two_on_one_node, cluster, "distinct nodes"),
+    BUG(drop_dirty_marks, cluster, "a dirty mark is stored after"),
+};
+INSTANTIATE_TEST_SUITE_P(All, PlantedAgainstAnInvariant, testing::ValuesIn(against_invariants), name_of_row);
 
-TEST(Simulator, TheSameSeedOfAClusterLeavesTheSameTrace) {
-    EXPECT_EQ(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3002, Sabotage::none).trace_hash);
-    EXPECT_NE(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3003, Sabotage::none).trace_hash);
+#undef BUG
+
+/// The load of a simulated day rises for 200 seconds, and the cluster grows. Then a node goes down. The autoscalers
+/// look again only when it has been down for so long that every node must know it.
+std::string complaint_about_a_scale_down(Sabotage sabotage) {
+    Plan plan = plan_of("--days 1 --nodes 3");
+    plan.recipe.sabotage = sabotage;
+    plan.without = fault_kinds();
+    std::erase(plan.without, "ring");
+    plan.verbose = std::getenv("ASHLAR_SIM_VERBOSE") != nullptr;
+    Cluster autoscaled(plan);
+    autoscaled.schedule_outage(1, Instant{seconds(220).us}, Instant{seconds(350).us});
+    autoscaled.suspend_autoscalers(Instant{seconds(220).us}, Instant{seconds(270).us});
+    return autoscaled.run().complaint.value_or("");
+}
+
+TEST(ScriptedAutoscaling, NoNodeLeavesWhileAnotherIsDown) {
+    EXPECT_EQ(complaint_about_a_scale_down(Sabotage::none), "");
+    EXPECT_NE(complaint_about_a_scale_down(Sabotage::shrink_while_down).find("n1 is down"), std::string::npos);
 }
 
 TEST(Simulator, TheSameSeedLeavesTheSameTrace) {
-    for (std::uint64_t seed : {1001u, 1002u, 1003u}) {
-        EXPECT_EQ(run(seed, Sabotage::none).trace_hash, run(seed, Sabotage::none).trace_hash);
+    for (const char* options : {single, "--nodes any", moving}) {
+        const std::uint64_t trace = run(plan_of(options, 3002)).trace_hash;
+        EXPECT_EQ(run(plan_of(options, 3002)).trace_hash, trace) << options;
+        EXPECT_NE(run(plan_of(options, 3003)).trace_hash, trace) << options;
     }
-    EXPECT_NE(run(1001, Sabotage::none).trace_hash, run(1002, Sabotage::none).trace_hash);
+}
+
+TEST(Simulator, EveryClusterHasTheFaultsThatAreAskedFor) {
+    for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+        const Verdict verdict = run(plan_of("--nodes 3 --seconds 1 --with doubling --with blackout", seed));
+        EXPECT_NE(verdict.swarm.find("doubling"), std::string::npos) << verdict.swarm;
+        EXPECT_NE(verdict.swarm.find("blackout"), std::string::npos) << verdict.swarm;
+    }
+    EXPECT_TRUE(run(plan_of("--nodes 1 --with ring")).complaint);
 }
 
 }  // namespace

@@ -246,6 +246,59 @@ void the_next_leader_has_a_slower_clock(SerialStage& stage) {
     stage.get({1, {2}});
 }
 
+void a_first_try_arrives_after_months(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    const OwnedOrder first_try = stage.repeat({0, everybody}, {2, 0});
+    stage.write({0, everybody}, {0});
+    for (std::size_t place = 0; place < 4; ++place) stage.at(place).jump_clock(seconds(200 * 86'400));
+    stage.arrive({0, everybody}, first_try);
+}
+
+void a_client_with_a_fast_clock_fills_the_records(SerialStage& stage) {
+    for (std::uint64_t i = 0; i <= serial::RequestLog::records_max; ++i)
+        stage.write({0, everybody}, {.value = 1 + i, .clock_lead = seconds(3600)});
+    stage.expect_service({0, everybody}, 1'000);
+}
+
+void a_purge_happens_while_all_clocks_are_fast(SerialStage& stage) {
+    for (std::size_t place = 0; place < 4; ++place) stage.at(place).jump_clock(seconds(86'400));
+    stage.write({0, everybody}, {1});
+    stage.write({0, everybody}, {0});
+    stage.purge();
+    for (std::size_t place = 0; place < 4; ++place) stage.at(place).jump_clock(seconds(-86'400));
+    stage.wait(seconds(5));
+    stage.expect_service({0, everybody}, 2);
+}
+
+/// Machine 1 is restored from a copy that is too recent to be detected, so only machine 2 has the last write. Reading
+/// another key first leaves machine 2 as the only replica that must still store its promise.
+void the_only_complete_replica_is_not_ready(SerialStage& stage) {
+    stage.write({2, everybody}, {1});
+    stage.at(1).heal();
+    stage.at(1).keep_image();
+    stage.at(0).crash(Loss::nothing);
+    stage.write({2, {1}}, {2});
+    stage.at(1).roll_back();
+    stage.start_all();
+    for (int reads = 0; reads < 2; ++reads) stage.get_another({0, {1}});
+    stage.get({0, everybody});
+}
+
+/// Every request is a retry, so only markers show whether an entry continues a replica's history. Machine 1 misses a
+/// request and all entries that record it, and is then asked about that request.
+void a_replica_misses_records_of_a_busy_key(SerialStage& stage) {
+    std::uint64_t value = 0;
+    const auto fill_the_records = [&](const SerialStage::Places& reached) {
+        for (std::size_t i = 0; i < serial::RequestLog::records_max + 8; ++i) stage.repeat({0, reached}, {++value});
+    };
+    fill_the_records(everybody);
+    OwnedOrder missed = stage.repeat({0, {2}}, {.value = ++value, .is_timed = true});
+    fill_the_records({2});
+    stage.repeat({0, everybody}, {++value});
+    missed.repeated = true;
+    stage.arrive({1, {2}}, missed);
+}
+
 struct Staged {
     const char* name;
     winner::Mistake of_model;
@@ -292,10 +345,25 @@ constexpr Staged staged[] = {
 };
 #undef STAGED
 
+/// The names of the invariants that the last play has violated, one on each line.
+std::string violated_invariants;
+
+void note_violation(const char* name, kit::SourceLine) {
+    if (violated_invariants.find(name) == std::string::npos) violated_invariants.append(name).push_back('\n');
+}
+
+/// Returns a part of the name of the kernel's invariant that a bug violates. It is empty for most bugs.
+View invariant_against(Sabotage planted) {
+    if (planted == Sabotage::forget_promises) return "lease on serial ballots";
+    if (planted == Sabotage::skip_expiry) return "higher sequence number";
+    return planted == Sabotage::trust_earlier_owners || planted == Sabotage::forget_purge ? "higher epoch" : "";
+}
+
 SerialStage::Outcome perform(void (*play)(SerialStage&), Sabotage planted, SerialStage::Cast cast = {}) {
-    // Ignore violated invariants while a bug is injected, to show that the play itself detects the bug.
+    // Continue after violated invariants while a bug is injected, to show that the play itself detects the bug.
+    violated_invariants.clear();
     kit::on_broken_invariant = kit::stop_at_invariant;
-    if (planted != Sabotage::none) kit::on_broken_invariant = [](const char*, kit::SourceLine) {};
+    if (planted != Sabotage::none) kit::on_broken_invariant = note_violation;
     SerialStage stage(cast, planted, std::getenv("ASHLAR_SIM_VERBOSE") != nullptr);
     play(stage);
     return stage.end();
@@ -313,11 +381,41 @@ TEST_P(ScriptedSerialScenario, IsNotLinearizableWithTheInjectedBug) {
     const auto outcome = perform(GetParam().play, GetParam().planted, GetParam().cast);
     EXPECT_NE(outcome.anomaly, "");
     EXPECT_EQ(outcome.trouble, "");
+    EXPECT_NE(violated_invariants.find(invariant_against(GetParam().planted)), std::string::npos);
     RecordProperty("anomaly", outcome.anomaly);
 }
 
 INSTANTIATE_TEST_SUITE_P(All, ScriptedSerialScenario, testing::ValuesIn(staged),
                          [](const auto& param) { return std::string(param.param.name); });
+
+/// Checks a play for a rule that the protocol model does not have.
+void expect_to_detect(void (*play)(SerialStage&), Sabotage planted) {
+    for (const Sabotage bug : {Sabotage::none, planted}) {
+        const auto outcome = perform(play, bug);
+        EXPECT_EQ(outcome.anomaly.empty(), bug == Sabotage::none) << outcome.anomaly;
+        EXPECT_EQ(outcome.trouble, "");
+    }
+}
+
+TEST(SerialScripts, AFirstAttemptIsNotAppliedMonthsAfterItsRetryWasRefused) {
+    expect_to_detect(a_first_try_arrives_after_months, Sabotage::forget_distant_ids);
+}
+
+TEST(SerialScripts, AClientWithAFastClockDoesNotKeepOthersFromSettling) {
+    expect_to_detect(a_client_with_a_fast_clock_fills_the_records, Sabotage::one_mark_for_ids);
+}
+
+TEST(SerialScripts, APurgeTimeInTheFutureDoesNotKeepClientsFromWriting) {
+    expect_to_detect(a_purge_happens_while_all_clocks_are_fast, Sabotage::trust_purge_time);
+}
+
+TEST(SerialScripts, ALeaderWaitsForAReplicaThatIsStoringItsPromise) {
+    expect_to_detect(the_only_complete_replica_is_not_ready, Sabotage::not_yet_is_no);
+}
+
+TEST(SerialScripts, AReplicaThatMissedRecordsDoesNotApplyARetryAgain) {
+    expect_to_detect(a_replica_misses_records_of_a_busy_key, Sabotage::reuse_marker);
+}
 
 TEST(SerialScripts, EveryMistakeInTheProtocolModelHasAScriptedTest) {
     ASSERT_EQ(std::size(staged) + 1, winner::mistake_names.size());

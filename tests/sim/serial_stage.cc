@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "kit/request_id.h"
 #include "kit/serial_entry.h"
 #include "kit/text.h"
 
@@ -129,13 +130,15 @@ OwnedOrder SerialStage::order_of(const Write& write) {
     if (write.expected) order.item.context = contexts_[*write.expected];
     order.item.has_ttl = write.ttl.us != 0;
     order.item.ttl = write.ttl;
-    const auto ms = static_cast<std::uint64_t>(driver().wall().us / 1000);
+    const auto ms = static_cast<std::uint64_t>((driver().wall() + write.clock_lead).us / 1000);
     for (std::size_t i = 0; i < 6; ++i) order.request.bytes[i] = static_cast<std::uint8_t>(ms >> (40 - 8 * i));
     order.request.bytes[6] = ++requests_;
+    if (write.is_timed) kit::mark_as_timed(order.request);
     return order;
 }
 
-void SerialStage::send(const Via& via, const Write& write, const OwnedOrder& order) {
+/// Returns whether the write has a definite result.
+bool SerialStage::send(const Via& via, const Write& write, const OwnedOrder& order) {
     SerialCall call{agenda_.now() + microseconds(1)};
     if (write.expected) call.finds = SerialCall::Finds::expected;
     call.expected = write.expected.value_or(0);
@@ -150,6 +153,7 @@ void SerialStage::send(const Via& via, const Write& write, const OwnedOrder& ord
         if (!answer.stored) call.finds = SerialCall::Finds::another;
     }
     history_.add(call);
+    return answer.kind == OwnedAnswer::Kind::reply;
 }
 
 void SerialStage::write(const Via& via, const Write& write) {
@@ -166,6 +170,16 @@ OwnedOrder SerialStage::repeat(const Via& via, const Write& write) {
 
 void SerialStage::arrive(const Via& via, const OwnedOrder& first_try) {
     ask(via, first_try);
+}
+
+void SerialStage::expect_service(const Via& via, std::uint64_t value) {
+    const Write put{.value = value, .is_timed = true};
+    if (!send(via, put, order_of(put))) outcome_.anomaly = "a new write is rejected";
+    OwnedOrder settle = order_of({});
+    settle.call = port::Call::settle;
+    settle.repeated = true;
+    if (const OwnedAnswer answer = ask(via, settle); answer.kind != OwnedAnswer::Kind::reply)
+        outcome_.anomaly = "a new request cannot be settled: " + answer.failure.error.detail;
 }
 
 SerialStage::Outcome SerialStage::end() {

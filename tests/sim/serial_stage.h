@@ -24,6 +24,8 @@ public:
         std::uint64_t value = 0;
         std::optional<std::uint64_t> expected{};
         Duration ttl{0};
+        Duration clock_lead{0};  ///< How far the client's clock is ahead.
+        bool is_timed = false;   ///< Whether the request ID is marked as containing a timestamp.
     };
 
     /// After construction, the table exists and machine 0 leads.
@@ -41,6 +43,8 @@ public:
     OwnedOrder repeat(const Via& via, const Write& write);
     /// Delivers a late first attempt, whose answer is ignored.
     void arrive(const Via& via, const OwnedOrder& first_try);
+    /// Writes `value`, and settles a request that was never sent. It is an anomaly if either call fails.
+    void expect_service(const Via& via, std::uint64_t value);
 
     /// Lets anti-entropy and compaction run until every replica has purged the key's tombstone.
     void purge();
@@ -57,7 +61,7 @@ private:
     OwnedAnswer ask(const Via& via, OwnedOrder order);
     OwnedOrder order_of(const Write& write);
     bool read(const Via& via);
-    void send(const Via& via, const Write& write, const OwnedOrder& order);
+    bool send(const Via& via, const Write& write, const OwnedOrder& order);
     void note_value(std::uint64_t value, const OwnedAnswer& answer);
 
     SerialHistory history_;

@@ -249,8 +249,7 @@ const std::vector<std::string>& fault_kinds() {
         "rot",          "absence",    "table_ttl", "hint_room",    "older",          "rollback",
         "ring",         "late_nodes", "death",     "blackout",     "other_settings", "alter",
         "tables",       "replicator", "haste",     "wrong_clock",  "young_copy",     "one_full_disk",
-        "tree_limits",  "doubling",   "silent_loss",
-        "feed",         "saved_trees", "tree_lookups", "rebalance_rate", "patience"};
+        "tree_limits",  "doubling",   "silent_loss", "feed"};
     return kinds;
 }
 
@@ -298,10 +297,6 @@ bool switch_off(const std::string& kind, Swarm& swarm, Storm& storm) {
         swarm.limits.verify_interval = usual.verify_interval;
         return storm.silent_loss = false, true;
     }
-    if (kind == "saved_trees") return swarm.saves_trees = false, true;
-    if (kind == "tree_lookups") return swarm.limits.tree_lookups = 1, true;
-    if (kind == "rebalance_rate") return swarm.limits.rebalance_bytes_per_second = 0, true;
-    if (kind == "patience") return swarm.limits.joint_patience = Duration{0}, true;
     if (kind == "haste") return swarm.hasty = false, true;
     if (kind == "older") return storm.older = 0, true;
     if (kind == "tables") return storm.tables = 0, true;
@@ -337,7 +332,8 @@ std::string Storm::describe() const {
         " of ", late_most.us, " us", timely ? ", little else" : "", "; death within ", death_within.us, " us in stage ",
         static_cast<int>(death_stage), blackout ? ", then a blackout" : "", other_settings ? ", other settings" : "",
         alters ? ", alters" : "", doubling ? ", doubling" : "", other_replicators ? ", other replicators" : "",
-        wrong_clocks ? ", wrong clocks" : "", silent_loss ? ", a silent loss" : "");
+        wrong_clocks ? ", wrong clocks" : "", silent_loss ? ", a silent loss" : "",
+        rollback_every.us != 0 ? ", rollbacks" : "", tables != 0 ? ", many tables" : "");
 }
 
 }  // namespace ashlar::sim

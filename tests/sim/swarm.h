@@ -174,7 +174,6 @@ struct Swarm {
     Duration turn_delay_max{200};
     std::uint64_t foggy = 0;  ///< look-ups that say needs_disk although memory could tell
     port::Limits limits;
-    bool saves_trees = true;
     std::uint64_t lease_block = 1024;
     std::map<std::string, std::string> engine_settings;
     // Faults.

@@ -29,6 +29,7 @@ struct Plan {
     bool ignores_invariants = false;    ///< a failed check does not end the run, so a planted bug reaches the checkers
     std::uint32_t days = 0;             ///< that long, each with a night, and cut short; 0: `length`
     std::vector<std::string> without;   ///< kinds of faults that are switched off
+    std::vector<std::string> with;      ///< kinds of faults that a cluster must have
     std::string plugin;                 ///< the file of somebody else's plugin; empty: none
     std::vector<std::string> settings;  ///< of that plugin, NAME=VALUE
 };

@@ -28,6 +28,7 @@ std::size_t take_words(std::span<const std::string> words, Plan& plan) {
     }
     if (word == "--plugin") return plan.plugin = given, 2;
     if (word == "--set") return plan.settings.push_back(given), 2;
+    if (word == "--with") return plan.cluster = true, plan.with.push_back(given), 2;
     if (word == "--without") return plan.without.push_back(given), 2;
     std::uint64_t number = std::strtoull(given.c_str(), nullptr, 10);
     if (word == "--seed") return plan.seed = number, 2;
@@ -59,6 +60,7 @@ std::string words_for(const Plan& plan) {
     words += kit::text(" --engine ", recipe.engine, " --resolver ", recipe.resolver, " --partitioner ",
                        recipe.partitioner, " --seconds ", plan.length.us / 1'000'000);
     if (recipe.sabotage != Sabotage::none) words += kit::text(" --sabotage ", static_cast<int>(recipe.sabotage));
+    for (const std::string& kind : plan.with) words += kit::text(" --with ", kind);
     for (const std::string& kind : plan.without) words += kit::text(" --without ", kind);
     return words;
 }

@@ -10,6 +10,12 @@
 #include "repair/partition_sizes.h"
 
 namespace ashlar::node {
+namespace {
+
+/// The most threads that update the Merkle trees.
+constexpr std::size_t tree_lookup_threads = 16;
+
+}  // namespace
 
 Node::Components::Components(Parts given)
     : parts(std::move(given)),
@@ -54,7 +60,7 @@ Node::Components::Components(Parts given)
       joiner(parts.resolvers),
       range_hashes(forest, engine, parts.summing != nullptr ? *parts.summing : joiner, works,
                    coordinator.background_pace(), *parts.meter,
-                   {parts.limits.group_keys_warn, parts.limits.group_bytes_warn}, parts.limits.tree_lookups),
+                   {parts.limits.group_keys_warn, parts.limits.group_bytes_warn}, tree_lookup_threads),
       anti_entropy({forest, range_hashes, engine, joiner, works, members, catalogue, fence, entries, commits, hints,
                     missing, past_actors, coordinator.background_pace(), parts.limits, *parts.log, *parts.meter},
                    parts.random->next() >> 1),

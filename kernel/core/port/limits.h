@@ -41,12 +41,8 @@ struct Limits {
     Duration verify_interval = seconds(3600);    ///< The minimum time for one pass that rereads all data.
     std::uint64_t verify_bytes_per_second = 1 << 20;
     std::uint64_t rebalance_bytes_per_second = 32 << 20;  ///< The rate that rebalancing keeps despite client load.
-    /// When a partition moves, its first replica verifies that the old and new replicas are in sync. If another replica
-    /// has heard no result after this time, it verifies the partition itself. This is not a setting.
-    Duration joint_patience = seconds(3);
-    Duration tree_save_interval = seconds(2);  ///< How often the changed Merkle tree buckets are saved.
-    std::uint32_t tree_lookups = 16;           ///< The most threads that update the Merkle trees. Not a setting.
-    std::uint32_t keys_per_bucket = 1000;      ///< The approximate number of keys in a Merkle tree leaf.
+    Duration tree_save_interval = seconds(2);             ///< How often the changed Merkle tree buckets are saved.
+    std::uint32_t keys_per_bucket = 1000;                 ///< The approximate number of keys in a Merkle tree leaf.
     std::uint32_t tracked_keys_most = 32'768;  ///< Writes that may queue for the Merkle trees. Not a setting.
     std::uint32_t keys_fetched_whole = 64;     ///< A token with more keys is repaired key by key instead of as a whole.
     std::uint32_t group_keys_warn = 100'000;   ///< The status warns of a key group with this many keys.

@@ -15,6 +15,9 @@ constexpr Duration look_pause = seconds(1);
 /// If data is known to be missing, the comparisons of all partitions begin within this time, even while client latency
 /// is high.
 constexpr Duration haste_span = seconds(20);
+/// When a partition moves, its first replica verifies that the old and new replicas are in sync. If another replica has
+/// heard no result after this time, it verifies the partition itself.
+constexpr Duration joint_patience = seconds(3);
 /// The limits on concurrent comparisons. With two, one can work while the other waits for a peer. Priority repairs
 /// share disk syncs and need little memory, so they get the higher limit unless some node's clients see high latency.
 constexpr std::size_t rounds_most = 2, priority_rounds_most = 16;
@@ -176,7 +179,7 @@ void AntiEntropy::find_unproven_joint() {
 /// Gives priority to the partitions in handover, because their writes need a quorum of both the old and the new
 /// replicas until those are verified in sync. Normally the first replica compares them.
 void AntiEntropy::prioritise_joint(const port::Turn& turn) {
-    const bool waits_long = turn.now.steady - joint_at_ >= tools_.limits.joint_patience;
+    const bool waits_long = turn.now.steady - joint_at_ >= joint_patience;
     const auto compare = [&](Comparison& state) {
         if (!state.prioritised && (waits_long || is_first(state, {})))
             PartitionSchedule::prioritise(state, turn.now.steady);
