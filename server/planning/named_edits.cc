@@ -62,8 +62,8 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
     if (found != nullptr && is_new && !agreed().machines.empty() && found->protocol_max >= 11 && found->formats.empty())
         return fail(Code::unavailable, name + " has just started and has not reported its machine yet: try again");
     if (found != nullptr) return found;
-    if (const std::string& refused = members_.newest_refusal(); is_new && refused.starts_with("node " + name + " ("))
-        return fail(Code::unsupported, kit::text(refused, ". Fix the mismatch and restart ", name));
+    if (is_new && !name.empty() && members_.newest_refused_name() == name)
+        return fail(Code::unsupported, kit::text(members_.newest_refusal(), ". Fix the mismatch and restart ", name));
     return fail(Code::not_found,
                 is_new ? kit::text("no node named ", name,
                                    " is waiting to join: start it with cluster.seeds and cluster.join: manual. `ashlar "

@@ -20,6 +20,7 @@ OTHER_FOLDERS = {"test", "tests", "node_modules", "target", "__pycache__", "man"
 EXCEPTIONS = (
     ("clients/cli/doctor/machine.cc", "Not synchronised", "This is a value in the CSV output of chronyc."),
     ("clients/cli/doctor/service.cc", "line.starts_with(wanted)", "This is the name of a row in /proc/PID/limits."),
+    ("kernel/core/access/audit.cc", "ends_with(abridged_mark)", "The mark is part of a released format of the cluster metadata."),
     ("kernel/host/startup/plugin_set.cc", "error.detail.find(", "The error of a third-party plugin has no field that names the setting."),
     ("plugins/storage_engine/rocksdb/database.cc", '".sst"', "RocksDB names a corrupt file only in its message."),
     ("packaging/code_layout.py", "LLVM version", "BOLT reports its version only in this form."),

@@ -30,6 +30,11 @@ std::string history_text(const std::vector<std::string>& lines) {
     return lines.size() == 1 ? first : kit::text(first, " (and ", lines.size() - 1, abridged_mark);
 }
 
+/// Whether history_text() has left lines out. The mark is part of the format of the cluster metadata.
+bool is_abridged(const ledger::NotedChange& change) {
+    return change.what.ends_with(abridged_mark);
+}
+
 }  // namespace
 
 std::string name_words(const port::User& user) {
@@ -94,12 +99,11 @@ void Audit::learned(const ledger::Agreed& before, const ledger::Agreed& now) {
                                                                                before.epoch() < now.history[0].epoch);
     for (const ledger::NotedChange& change : now.history) {
         if (change.epoch <= before.epoch() || (change.node == here.name && undecided_.contains(change.at))) continue;
-        const bool is_abridged = change.what.ends_with(abridged_mark);
         const std::string user = kit::unquoted_name(change.who);
         for (const std::string& line :
-             is_abridged&& is_next ? describe_difference(before, now, here) : std::vector{change.what})
+             is_abridged(change) && is_next ? describe_difference(before, now, here) : std::vector{change.what})
             write("change", user, kit::text("changed by ", change.who, " at ", change.node, ": ", line));
-        is_incomplete = is_incomplete || (is_abridged && !is_next);
+        is_incomplete = is_incomplete || (is_abridged(change) && !is_next);
     }
     if (!is_incomplete) return;
     for (const std::string& line : describe_difference(before, now, here))

@@ -110,6 +110,7 @@ CompatibilityCheck::Answer CompatibilityCheck::judge(const wire::RosterEntry& ou
     const std::string who = kit::text("node ", printable(theirs.name), " (", kit::hex16(theirs.node.value), ") at ",
                                       printable(theirs.background_at));
     newest_refusal_ = kit::text(who, ": ", printable(why));
+    newest_refused_name_ = theirs.name;
     auto found = refused_.find(theirs.node);
     if (found == refused_.end() && refused_.size() >= remembered_max) return Answer::refused;
     const bool is_known = found != refused_.end() && found->second.why == why;

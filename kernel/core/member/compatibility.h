@@ -62,6 +62,7 @@ public:
     std::uint8_t protocol_at(View address) const;
     /// Describes the most recent refusal. The text is empty if there has been none.
     const std::string& newest_refusal() const { return newest_refusal_; }
+    const std::string& newest_refused_name() const { return newest_refused_name_; }
 
 private:
     Log& log_;
@@ -74,7 +75,7 @@ private:
     };
     std::map<NodeId, Refusal> refused_;
     Resolvers used_;
-    std::string newest_refusal_;
+    std::string newest_refusal_, newest_refused_name_;
     base::Repeats said_;
 };
 

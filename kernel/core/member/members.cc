@@ -166,6 +166,10 @@ const std::string& Members::newest_refusal() const {
     return impl_->compatibility.newest_refusal();
 }
 
+const std::string& Members::newest_refused_name() const {
+    return impl_->compatibility.newest_refused_name();
+}
+
 std::uint64_t Members::changes() const {
     return impl_->changes;
 }

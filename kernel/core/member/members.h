@@ -131,6 +131,7 @@ public:
     std::map<NodeId, std::string> refused() const;
     /// Describes the most recent refusal of a node. The text is empty if there has been none.
     const std::string& newest_refusal() const;
+    const std::string& newest_refused_name() const;
     /// A counter that rises whenever the state, address or protocol of any node may have changed.
     std::uint64_t changes() const;
 
