@@ -92,8 +92,8 @@ struct Shortfalls {
 
 class QuorumCheck {
 public:
-    QuorumCheck(const MemberIndex& index, ring::Placement& placement, bool moves)
-        : index_(index), placement_(placement), moves_(moves) {}
+    QuorumCheck(const MemberIndex& index, ring::Placement& placement, const ring::Topology& topology)
+        : index_(index), placement_(placement), next_ring_(*topology.layouts().back()), moves_(topology.moves()) {}
 
     Shortfalls of(const Consistency& read, const Consistency& write) {
         const Consistency majority{is_local_level(read) && is_local_level(write) ? Level::local_quorum : Level::quorum,
@@ -131,13 +131,15 @@ private:
     /// Counts the reliable replicas of a token that would keep running, and records a shortfall if they do not meet
     /// `need`. For a write to a moving partition, `side` selects its old or its new replicas. For a read, `side` is 0.
     void count(Token token, const Need& need, ring::Sides side) {
-        std::uint32_t reliable = 0;
+        std::uint32_t reliable = 0, leaving = 0;
         bool has_target = false;
         unreliable_.clear();
         for (const NodeId node : replicas_of(placement_, token, moves_ && side != 0)) {
             if (moves_ && side != 0 && (placement_.sides(token, node) & side) == 0) continue;
             if (!need.datacentre.empty() && placement_.datacentre_of(node) != need.datacentre) continue;
             const SurveyedMember* member = index_.find(node);
+            // Waiting helps if the node is leaving, because another one will take its place.
+            if (member != nullptr && member->is_target && next_ring_.member(node) == nullptr) ++leaving;
             if (member != nullptr && member->is_target)
                 has_target = true;
             else if (member != nullptr && member->about.trouble.empty())
@@ -146,7 +148,8 @@ private:
                 unreliable_.push_back(member);
         }
         if (!has_target || reliable >= need.count) return;
-        std::optional<Shortfall>& found = reliable + unreliable_.size() < need.count ? found_.lasting : found_.passing;
+        std::optional<Shortfall>& found =
+            reliable + unreliable_.size() + leaving < need.count ? found_.lasting : found_.passing;
         if (found) return;
         found = Shortfall{need, reliable, {}, {}};
         for (const SurveyedMember* member : unreliable_) {
@@ -158,6 +161,7 @@ private:
 
     const MemberIndex& index_;
     ring::Placement& placement_;
+    const Ring& next_ring_;
     const bool moves_;
     std::vector<const SurveyedMember*> unreliable_;
     Shortfalls found_;
@@ -188,7 +192,7 @@ void add_table_reasons(const MemberIndex& index, tables::Catalogue& catalogue, c
         const Consistency read = catalogue.is_serial(table) ? majority : table.read;
         const Consistency write = catalogue.is_serial(table) ? majority : table.write;
         const auto [at, is_new] = checked.try_emplace({&placement, read.level, read.count, write.level, write.count});
-        if (is_new) at->second = QuorumCheck(index, placement, catalogue.topology().moves()).of(read, write);
+        if (is_new) at->second = QuorumCheck(index, placement, catalogue.topology()).of(read, write);
         const auto note = [&](const Shortfall& found, auto& into) {
             into[shortfall_text(found)].push_back(table.name);
             report.missed_members.insert(found.names.begin(), found.names.end());
@@ -256,7 +260,10 @@ void add_rebuild_reasons(const std::vector<SurveyedMember>& members, const Membe
             std::vector<const SurveyedMember*> replicas;
             for (const NodeId node : replicas_of(placement, token, catalogue.topology().moves()))
                 if (const SurveyedMember* member = index.find(node)) replicas.push_back(member);
-            if (std::ranges::any_of(replicas, [&](const SurveyedMember* one) { return loses_data(*one); }))
+            const auto is_lost = [&](const SurveyedMember* one) { return loses_data(*one); };
+            report.only_in_memory =
+                report.only_in_memory || (!replicas.empty() && std::ranges::all_of(replicas, is_lost));
+            if (std::ranges::any_of(replicas, is_lost))
                 for (const SurveyedMember* replica : replicas)
                     if (!replica->is_target && !replica->about.trouble.empty())
                         troubles.emplace(replica->about.name, replica->about.trouble);
@@ -265,7 +272,7 @@ void add_rebuild_reasons(const std::vector<SurveyedMember>& members, const Membe
             token = last;
         }
     }
-    report.only_in_memory = !troubles.empty();
+    report.only_in_memory = report.only_in_memory || !troubles.empty();
     for (const auto& [name, trouble] : troubles) {
         report.missed_members.insert(name);
         add_passing_reason(

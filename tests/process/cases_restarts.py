@@ -177,6 +177,20 @@ class InMemory(unittest.TestCase):
             cluster.kill(2)
             self.assertEqual(cli("node", "safe-to-stop", "n2", "--porcelain").stdout, b"verdict wait\nonly_in_memory true\n")
 
+    def test_the_only_replica_has_the_last_copy_and_may_stop_once_it_has_left(self):
+        with Workspace() as workspace:
+            cluster = Cluster(workspace, 3, storage_engine__use="memory").start()
+            cli = cli_of(cluster, 0)
+
+            def answer():
+                return cli("node", "safe-to-stop", "n3", "--porcelain", "--ignore-table", "default").stdout.decode().split()[1::2]
+
+            self.assertEqual(cli("table", "create", "single", "--replicas", "1").returncode, 0)
+            wait_until("the lasting reason", lambda: answer() == ["never", "true"])
+            plan = cli.json("cluster", "plan", "--leave", "n3", "--allow", "few-nodes")[1]["plan"]
+            self.assertEqual(cli("cluster", "commit", plan).returncode, 0)
+            self.assertNotIn("never", answer())
+
 
 class ByMachine(unittest.TestCase):
     def test_the_nodes_of_a_machine_restart_together(self):
