@@ -126,6 +126,20 @@ class Copies(unittest.TestCase):
                 self.assertEqual(self.run_import(node, COUNTER)["stored"], 1)
                 self.assertEqual(requests(node, "put")[-1].value, b"5")
 
+    def test_refused_records_have_a_cause_and_fail_the_import_with_a_reason(self):
+        def read_only(request):
+            return MultiPutResponse(status=1, items=[MultiPutItem(status=2, key=one.key, context=b"", achieved=achieved(), error_code=INVALID,
+                                                                  detail="reworded", reason="read_only") for one in request.items])
+
+        with StubNode(multi_put=read_only) as node:
+            report = self.run_import(node, {"key": "k", "value": "v"})
+        self.assertEqual((report["error"]["reason"], report["refused"]["reasons"][0]["cause"]), ("incomplete", "read_only"))
+
+    def test_a_record_may_be_as_large_as_the_escaped_siblings_of_a_key(self):
+        with StubNode(multi_put=store_all) as node:
+            report = self.run_import(node, {"key": "k", "value": "\0" * 4_000_000})
+        self.assertEqual(report["refused"]["reasons"][0]["cause"], "entry_too_large")
+
     def test_only_an_export_may_contain_merged_values(self):
         hello = HelloResponse(status=1, cluster="stub", epoch=1, entry_bytes_max=100, merged_bytes_max=1000, batch_max=100)
         for more, count in ({"expires": "never"}, 2), ({}, 1):

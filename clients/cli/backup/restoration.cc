@@ -273,7 +273,7 @@ Result<Done> Restoration::add(RestoredTable& table, import::Record record) {
     const std::size_t most = table.habits.record_bytes_max();
     if (wanted_.dry_run && most > 0 && record.key.size() + largest > most)
         table.tally.refuse("entry over the limit of " + std::to_string(most) + " bytes (limits.entry_bytes)",
-                           preview(record.key, import::example_bytes));
+                           preview(record.key, import::example_bytes), "entry_too_large");
     auto& into = import::Restorer::is_for(record) ? table.slow : table.plain;
     into.push_back(std::move(record));
     if (into.size() < batch_max_ && table.bytes < pipeline_.bytes_most()) return Done{};
@@ -300,7 +300,7 @@ Result<Done> Restoration::send(RestoredTable& table, std::vector<import::Record>
         if (auto done = compare_with_table(table, batch.records); !done) return done;
     if (wanted_.dry_run && table.read_only)
         for (const import::Record& record : batch.records)
-            table.tally.refuse("the table is read-only", preview(record.key, import::example_bytes));
+            table.tally.refuse("the table is read-only", preview(record.key, import::example_bytes), "read_only");
     if (wanted_.dry_run || batch.records.empty()) return Done{};
     if (!import::Restorer::is_for(batch.records.front())) return pipeline_.send(std::move(batch));
     if (auto done = pipeline_.drain(); !done) return done;

@@ -169,6 +169,7 @@ Exit report(const Restoration& run, const Result<Done>& done, const BackupRestor
         tables.push_back(json_table(*table));
     }
     const std::vector<std::string> open = run.incomplete();
+    const bool has_failed = !good || (!open.empty() && !wanted.allow_missing);
     if (session.json) {
         auto document = json_document();
         document["backup"] = manifest.id;
@@ -179,7 +180,9 @@ Exit report(const Restoration& run, const Result<Done>& done, const BackupRestor
         document["damaged_nodes"] = run.damage().size();
         document["tables_incomplete"] = json::value_from(open);
         document["seconds"] = run.seconds();
-        if (!done) document["error"] = json_failure(done.failure()).at("error");
+        if (has_failed)
+            document["error"] =
+                json_failure(done ? failed("some keys were not restored", "incomplete") : done.failure()).at("error");
         session.document(document);
     } else if (done) {
         for (const auto& table : run.tables()) print_table(*table, wanted.dry_run, session.out);
@@ -206,7 +209,7 @@ Exit report(const Restoration& run, const Result<Done>& done, const BackupRestor
     if (!open.empty())
         session.out.complain("writes may be missing from " + name_list(open) +
                              (manifest.missing.empty() ? "" : ": " + missing_text(manifest)));
-    return good && (open.empty() || wanted.allow_missing) ? Exit::ok : Exit::failed;
+    return has_failed ? Exit::failed : Exit::ok;
 }
 
 Result<thrift::HelloResponse> greet(Connection<thrift::AshlarClient>& connection) {

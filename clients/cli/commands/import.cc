@@ -215,10 +215,12 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
     if (most > 0 && record.key.size() + largest > most) {
         batch_.tally.refuse("entry over the limit of " + std::to_string(most) + " bytes",
                             preview(record.key, example_bytes) + ": key " + std::to_string(record.key.size()) +
-                                " + value " + std::to_string(largest) + " bytes, " + place);
+                                " + value " + std::to_string(largest) + " bytes, " + place,
+                            "entry_too_large");
         return true;
     }
-    if (expired) batch_.tally.refuse("already expired", preview(record.key, example_bytes) + ", " + place);
+    if (expired)
+        batch_.tally.refuse("already expired", preview(record.key, example_bytes) + ", " + place, "already_expired");
     return expired;
 }
 

@@ -11,6 +11,15 @@ namespace {
 
 constexpr std::int64_t refused_least = 10, refused_percent = 1;
 
+/// Whether so many records were not stored that the import has failed. A few bad rows are normal, but many suggest that
+/// the file was misread.
+bool has_failed(const Account& account) {
+    const std::int64_t refused = Tally::total(account.tally.refused);
+    const bool many = refused >= refused_least && refused * 100 > account.tally.records() * refused_percent;
+    return !account.tally.failed.empty() ||
+           (refused > 0 && (account.tally.stored == 0 || many || account.wanted.strict));
+}
+
 void print_json(const Account& account, const Result<Done>& moved, const Progress& progress, Session& session) {
     auto document = json_document();
     document["file"] = account.wanted.file;
@@ -26,7 +35,9 @@ void print_json(const Account& account, const Result<Done>& moved, const Progres
     document["seconds"] = progress.seconds();
     document["records_per_second"] = progress.per_second(account.tally.records() - account.before);
     if (!account.remark.empty()) document["remark"] = account.remark;
-    if (!moved) document["error"] = json_failure(moved.failure()).at("error");
+    if (!moved || has_failed(account))
+        document["error"] =
+            json_failure(moved ? failed("some records were not stored", "incomplete") : moved.failure()).at("error");
     session.document(document);
 }
 
@@ -89,9 +100,7 @@ Exit report(const Account& account, const Result<Done>& moved, const Progress& p
     const bool none = account.tally.stored == 0;
     session.out.complain((none ? "nothing was stored: " : "") + grouped(refused) + " of " +
                          grouped(account.tally.records()) + " records were refused");
-    // A few bad rows are normal, but this many suggest that the file was misread.
-    const bool many = refused >= refused_least && refused * 100 > account.tally.records() * refused_percent;
-    return none || many || account.wanted.strict ? Exit::failed : Exit::ok;
+    return has_failed(account) ? Exit::failed : Exit::ok;
 }
 
 }  // namespace ashlar::cli::import

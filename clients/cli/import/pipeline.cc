@@ -168,9 +168,9 @@ Result<Done> Pipeline::judge(Flight& flight, const Which& which, const thrift::M
             out.error_code = item.error_code;
             return out;
         } else if (item.error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) {
-            flight.batch.tally.refuse("refused by the node", example);
+            flight.batch.tally.refuse("refused by the node", example, fault.refusal.reason);
         } else {
-            flight.batch.tally.fail(error_name(item.error_code), example);
+            flight.batch.tally.fail(error_name(item.error_code), example, fault.refusal.reason);
         }
     }
     // The records must still be stored, and a second copy of a plain value does no harm.

@@ -175,9 +175,9 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
         const std::string example =
             preview(batch.records[course.index].key, example_bytes) + ": " + reply.refusal.detail;
         if (error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST && !needs_new_id(fault)) {
-            batch.tally.refuse("refused by the node", example);
+            batch.tally.refuse("refused by the node", example, fault.refusal.reason);
         } else {
-            batch.tally.fail(error_name(error_code), example);
+            batch.tally.fail(error_name(error_code), example, fault.refusal.reason);
         }
         return true;
     }

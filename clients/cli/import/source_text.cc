@@ -14,8 +14,9 @@ namespace ashlar::cli::import {
 namespace {
 
 constexpr std::size_t format_bytes = 4096, text_bytes = 64 * 1024;
-/// By default a record may have 16 MiB plus 24 times the entry size limit, to allow for siblings and JSON escapes.
-constexpr std::size_t record_bytes_least = 16 * 1024 * 1024;
+/// By default a record may have 48 MiB plus 24 times the entry size limit. That is enough for the 8 MiB that a key can
+/// have with all its siblings, even if JSON needs six characters for each byte.
+constexpr std::size_t record_bytes_least = 48 * 1024 * 1024;
 constexpr std::size_t bytes_spelled = 24;
 
 }  // namespace

@@ -8,17 +8,18 @@ constexpr std::size_t reasons_max = 50;
 
 }  // namespace
 
-void Tally::add(Reasons& into, const std::string& reason, std::int64_t count, const std::string& example) {
+void Tally::add(Reasons& into, const std::string& reason, const Reason& more) {
     bool room = into.contains(reason) || into.size() < reasons_max;
     Reason& at = into[room ? reason : "other reasons"];
-    if (at.count == 0) at.example = example;
-    at.count += count;
+    if (at.count == 0) at.example = more.example;
+    at.cause = at.count == 0 || at.cause == more.cause ? more.cause : "several";
+    at.count += more.count;
 }
 
 void Tally::merge(const Tally& other) {
     stored += other.stored;
-    for (const auto& [name, reason] : other.refused) add(refused, name, reason.count, reason.example);
-    for (const auto& [name, reason] : other.failed) add(failed, name, reason.count, reason.example);
+    for (const auto& [name, reason] : other.refused) add(refused, name, reason);
+    for (const auto& [name, reason] : other.failed) add(failed, name, reason);
 }
 
 std::int64_t Tally::total(const Reasons& reasons) {
@@ -30,7 +31,8 @@ std::int64_t Tally::total(const Reasons& reasons) {
 json::object json_reasons(const Reasons& reasons) {
     json::array list;
     for (const auto& [name, reason] : reasons) {
-        list.push_back({{"reason", name}, {"count", reason.count}, {"example", reason.example}});
+        list.push_back(
+            {{"reason", name}, {"count", reason.count}, {"example", reason.example}, {"cause", reason.cause}});
     }
     return {{"count", Tally::total(reasons)}, {"reasons", std::move(list)}};
 }
@@ -50,6 +52,8 @@ Reasons reasons_from(const json::value& value) {
         Reason& reason = out[std::string(name->get_string())];
         reason.count = count->get_int64();
         if (example != nullptr && example->is_string()) reason.example = example->get_string();
+        if (const json::value* cause = entry->if_contains("cause"); cause != nullptr && cause->is_string())
+            reason.cause = cause->get_string();
     }
     return out;
 }

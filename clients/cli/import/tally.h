@@ -14,6 +14,8 @@ namespace ashlar::cli::import {
 struct Reason {
     std::int64_t count = 0;
     std::string example;
+    std::string cause =
+        {};  ///< A fixed word for scripts, such as the node's reason, or "several" if the records differ.
 };
 using Reasons = std::map<std::string, Reason>;
 
@@ -21,14 +23,18 @@ struct Tally {
     std::int64_t stored = 0;
     Reasons refused, failed;
 
-    void refuse(const std::string& reason, const std::string& example) { add(refused, reason, 1, example); }
-    void fail(const std::string& reason, const std::string& example) { add(failed, reason, 1, example); }
+    void refuse(const std::string& reason, const std::string& example, const std::string& cause = "invalid_record") {
+        add(refused, reason, {1, example, cause});
+    }
+    void fail(const std::string& reason, const std::string& example, const std::string& cause = "unavailable") {
+        add(failed, reason, {1, example, cause});
+    }
     void merge(const Tally& other);
     static std::int64_t total(const Reasons& reasons);
     std::int64_t records() const { return stored + total(refused) + total(failed); }
 
 private:
-    static void add(Reasons& into, const std::string& reason, std::int64_t count, const std::string& example);
+    static void add(Reasons& into, const std::string& reason, const Reason& more);
 };
 
 boost::json::object json_reasons(const Reasons& reasons);
