@@ -76,12 +76,12 @@ func (in *incrementArgs) result(out found) (Counted, error) {
 	case incrementApplied:
 		return Counted{value, out.expiresIn}, nil
 	case incrementOutOfBounds:
-		return Counted{}, &Error{Code: CodeConflict, Value: value, ExpiresIn: out.expiresIn, kind: ErrOutOfBounds,
+		return Counted{}, &Error{Code: CodeConflict, Value: value, ExpiresIn: out.expiresIn, kind: ErrOutOfBounds, reason: "out_of_bounds",
 			why: notApplied + "the result would be " + in.crossed(value)}
 	case incrementOverflow:
-		return Counted{}, &Error{Code: CodeInvalidRequest, kind: ErrOverflow, why: notApplied + "the result would not fit into an int64"}
+		return Counted{}, &Error{Code: CodeInvalidRequest, kind: ErrOverflow, reason: "overflow", why: notApplied + "the result would not fit into an int64"}
 	case incrementNotANumber:
-		return Counted{}, &Error{Code: CodeInvalidRequest, kind: ErrNotANumber, why: notApplied + "the key's value is not a 64-bit decimal integer"}
+		return Counted{}, &Error{Code: CodeInvalidRequest, kind: ErrNotANumber, reason: "not_a_number", why: notApplied + "the key's value is not a 64-bit decimal integer"}
 	}
 	return Counted{}, rejected("the increment was not applied, for a reason that this library does not know (outcome %d)", out.outcome)
 }

@@ -48,9 +48,10 @@ def increment_that_is_refused(t: Trial) -> None:
     for bound, more in (("maximum of 100", {"min": "0", "max": "100"}), ("minimum of -7", {"by": "-50000000", "min": "-7", "max": "100"})):
         said = t.ask("increment", key="a", **more, fails="out_of_bounds")
         expect(said["value"] == "48151623" and bound in said["detail"] and "48151623" not in said["detail"], f"it says {said}")
-    t.ask("increment", key="a", by=str(INT64_MAX), fails="overflow")
+    reasons = [t.ask("increment", key="a", by=str(INT64_MAX), fails="overflow")["reason"]]
     table.store(b"a", b"tea")
-    t.ask("increment", key="a", fails="not_a_number")
+    reasons.append(t.ask("increment", key="a", fails="not_a_number")["reason"])
+    expect(reasons == ["overflow", "not_a_number"], f"the reasons are {reasons}")
     t.nodes[0].does(increment=[answer(outcome=99)])
     t.ask("increment", key="a", fails="rejected")
     expect(len(t.calls("increment")) == 5, "a refused increment was retried")

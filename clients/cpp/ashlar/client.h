@@ -44,8 +44,8 @@ struct Error : std::runtime_error {
     /// Without `why`, the reason is the name of the code.
     explicit Error(const std::string& message, int error_code = 0, std::string why = {});
     int code;  ///< The ERROR_* constant of ashlar.thrift, or 0 if no node answered.
-    /// A REASON_* constant of ashlar.thrift, or else the name of the code, such as "timed_out". It is empty if the code
-    /// is 0. Decide by the reason, and never by the message.
+    /// A REASON_* constant of ashlar.thrift, or else the name of the code, such as "timed_out". It may be empty if the
+    /// code is 0. Decide by the reason, and never by the message.
     std::string reason;
     std::vector<std::string> failed_keys;        ///< Set by calls that take several keys.
     std::map<std::string, std::string> reasons;  ///< The reason for each of the failed keys.

@@ -263,9 +263,9 @@ IncrementResult Table::try_increment(const std::string& key, std::int64_t amount
     IncrementResult out{answer.outcome == api.INCREMENT_APPLIED, answer.value, {}};
     if (answer.__isset.expires_in_ms) out.expires_in = std::chrono::milliseconds(answer.expires_in_ms);
     if (out.applied || answer.outcome == api.INCREMENT_OUT_OF_BOUNDS) return out;
-    throw Rejected(answer.outcome == api.INCREMENT_OVERFLOW
-                       ? "the result would overflow a signed 64-bit integer"
-                       : "the value is not a signed 64-bit integer in decimal form");
+    if (answer.outcome == api.INCREMENT_OVERFLOW)
+        throw Rejected("the result would overflow a signed 64-bit integer", 0, "overflow");
+    throw Rejected("the value is not a signed 64-bit integer in decimal form", 0, "not_a_number");
 }
 
 bool Table::settle(const OutcomeUnknown& write) const {

@@ -83,16 +83,26 @@ const hideValue = error => Object.defineProperty(error, 'value', { enumerable: f
 class OutOfBounds extends Rejected {
   /** @param {string} message @param {number | bigint} value @param {number} [expiresInMs] */
   constructor(message, value, expiresInMs) {
-    super(message, CODES.CONFLICT)
+    super(message, CODES.CONFLICT, [], 'out_of_bounds')
     this.value = value
     this.expiresInMs = expiresInMs
     hideValue(this)
   }
 }
 
-class Overflow extends Rejected {}
+class Overflow extends Rejected {
+  /** @param {string} message */
+  constructor(message) {
+    super(message, CODES.INVALID_REQUEST, [], 'overflow')
+  }
+}
 
-class NotANumber extends Rejected {}
+class NotANumber extends Rejected {
+  /** @param {string} message */
+  constructor(message) {
+    super(message, CODES.INVALID_REQUEST, [], 'not_a_number')
+  }
+}
 
 /**
  * Returns the error class for a permanent error from a node.

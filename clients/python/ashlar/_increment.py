@@ -87,14 +87,16 @@ def result(response: Fields, by: int, low: Optional[int], high: Optional[int]) -
         return count_of(value, expires_in)
     if outcome == api.INCREMENT_OUT_OF_BOUNDS:
         bound = f"below the minimum of {low}" if low is not None and value + by < low else f"above the maximum of {high}"
-        error = OutOfBounds(f"the increment was not applied, because the result would be {bound}", CONFLICT)
+        error = OutOfBounds(f"the increment was not applied, because the result would be {bound}", CONFLICT, reason="out_of_bounds")
         error.value = value
         error.expires_in = expires_in
         raise error
     if outcome == api.INCREMENT_OVERFLOW:
-        raise Overflow("the increment was not applied, because the result would not fit into a signed 64-bit integer", INVALID_REQUEST)
+        raise Overflow("the increment was not applied, because the result would not fit into a signed 64-bit integer", INVALID_REQUEST,
+                       reason="overflow")
     if outcome == api.INCREMENT_NOT_A_NUMBER:
-        raise NotANumber("the increment was not applied, because the key's value is not a 64-bit decimal integer", INVALID_REQUEST)
+        raise NotANumber("the increment was not applied, because the key's value is not a 64-bit decimal integer", INVALID_REQUEST,
+                         reason="not_a_number")
     if outcome == api.INCREMENT_MISSING:
         raise Missing("the increment was not applied, because the key does not exist", NOT_FOUND)
     raise Rejected(f"the increment was not applied, for a reason that this library does not know (outcome {outcome})", INVALID_REQUEST)

@@ -5,6 +5,6 @@ public final class NotANumberException extends RejectedException {
     private static final long serialVersionUID = 1;
 
     NotANumberException(String detail) {
-        super(detail);
+        super(detail, "not_a_number");
     }
 }

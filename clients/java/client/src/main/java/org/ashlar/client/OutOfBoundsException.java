@@ -14,6 +14,7 @@ public final class OutOfBoundsException extends RejectedException {
 
     OutOfBoundsException(String detail, Counted current) {
         super(ErrorCode.CONFLICT, detail, null);
+        because("out_of_bounds");
         value = current.value();
         expiresIn = current.expiresIn().orElse(null);
     }

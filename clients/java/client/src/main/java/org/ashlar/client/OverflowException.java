@@ -5,6 +5,6 @@ public final class OverflowException extends RejectedException {
     private static final long serialVersionUID = 1;
 
     OverflowException(String detail) {
-        super(detail);
+        super(detail, "overflow");
     }
 }
