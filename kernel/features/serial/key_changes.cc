@@ -66,8 +66,11 @@ SerialResponse KeyChanges::apply(const SerialRequest& asked) {
     }
     const bool had_value = entry_.has_value;
     if (asked.kind == Kind::remove && !had_value) {
-        if (asked.repeated) log_.add(asked, Noted::made);
-        return {};
+        // Even this leaves a record, or a retry would remove a value that has been written in between.
+        log_.add(asked, Noted::made);
+        SerialResponse out;
+        out.may_have_landed = true;
+        return out;
     }
     if (!growth_refusal_.empty() && asked.kind == Kind::put && (!had_value || asked.value.size() > entry_.value.size()))
         return serial_failure(Code::no_space, wire::Reason::quota_exceeded, growth_refusal_, false);

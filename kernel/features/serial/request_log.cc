@@ -74,7 +74,10 @@ RequestLog::Verdict RequestLog::judge_unrecorded(const SerialRequest& asked, boo
 void RequestLog::add(const SerialRequest& asked, kit::SerialRecord::Outcome outcome,
                      const wire::IncrementResult& result) {
     kit::invariant(!find_record(entry_.records, asked.request), "a request to a serial table is served only once");
-    const bool stores = asked.kind == SerialRequest::Kind::put && outcome != kit::SerialRecord::Outcome::refused;
+    const bool is_refused = outcome == kit::SerialRecord::Outcome::refused;
+    // The stored form of such a record is that of the summary of dropped IDs.
+    kit::invariant(asked.repeated || !is_refused, "a refused first attempt leaves no request record");
+    const bool stores = asked.kind == SerialRequest::Kind::put && !is_refused;
     const bool may_be_timed = kit::is_marked_as_timed(asked.request) ||
                               kit::time_of(asked.request) <= std::max(times_.now, entry_.time) + id_lead_remembered;
     kit::SerialRecord record{

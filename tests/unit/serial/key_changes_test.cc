@@ -167,6 +167,14 @@ TEST_F(SerialKeyChanges, AFirstAttemptThatArrivesAfterItsRefusedRetryIsNeverAppl
     EXPECT_EQ(value(), "(none)");
 }
 
+TEST_F(SerialKeyChanges, TheRetryOfARemoveThatFoundNoValueDoesNotDeleteALaterOne) {
+    const SerialRequest first = remove();
+    EXPECT_FALSE(apply(first).found);
+    apply(put("later"));
+    EXPECT_FALSE(apply(repeated(first)).found);
+    EXPECT_EQ(value(), "later");
+}
+
 TEST_F(SerialKeyChanges, ARetriedRemoveOfAnAbsentKeyDoesNotDeleteALaterValue) {
     const auto mine = remove();
     EXPECT_FALSE(apply(repeated(mine)).found);

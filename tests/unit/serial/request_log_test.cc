@@ -65,8 +65,8 @@ private:
         }
         if (judged.verdict != Verdict::is_new) return;
         ASSERT_EQ(known, outcomes_.end()) << "a request that was served is taken for new";
-        const auto outcome =
-            random_() % 2 == 0 ? kit::SerialRecord::Outcome::replaced : kit::SerialRecord::Outcome::refused;
+        const auto outcome = asked.repeated && random_() % 2 == 0 ? kit::SerialRecord::Outcome::refused
+                                                                  : kit::SerialRecord::Outcome::replaced;
         if (asked.is_copy()) log.forget_requests_in_copy(asked);
         log.add(asked, outcome);
         outcomes_[asked.request] = outcome;
