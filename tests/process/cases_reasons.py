@@ -5,7 +5,7 @@ import time
 
 from cases_serial import WithSeats, named
 from client import *  # noqa: F403
-from harness import wait_until
+from harness import Cli, wait_until
 from http_api import ApiNode, new_request_id, succeed
 from rivals import new_id
 
@@ -89,6 +89,13 @@ class ThriftReasons(WithSeats):
                 self.assertTrue(before <= gone.removed_us <= now_us())
                 self.assertIsNone(never.removed_us)
 
+    def test_a_slow_clock_does_not_make_new_writes_fail_in_a_cluster_that_has_forgotten_nothing(self):
+        for at in range(3):
+            slow = (now_us() // 1000 - 3_600_000).to_bytes(6, "big") + new_id()[6:]
+            with self.cluster.store(at) as store:
+                store.put(PutRequest(table="default", key=b"slow", value=b"%d" % at, overwrite=True, options=named(slow, True)))
+                self.assertEqual([one.value for one in store.get(GetRequest(table="default", key=b"slow")).values], [b"%d" % at])
+
     def test_a_copy_makes_the_outcome_of_earlier_requests_unknown(self):
         at_source = new_id()
         self.seats.put(b"copied", b"7", options=RequestOptions(copied_until_us=now_us()))
@@ -116,8 +123,14 @@ class ResentWrites(ApiNode):
                 store.put(over_thrift)
             for key in "http", "thrift":
                 self.api.ok(over_thrift.table, "put", key=key, value="later")
+        command = ("put", "command", "first", "--request-id", new_request_id().replace("-", ""))
+        succeed(self.cli, *command)
+        succeed(self.cli, "put", "command", "later")
         self.daemon.kill()
         self.daemon.start()
+        cli = type(self).cli = Cli(self.daemon)
+        self.assertEqual(cli.json(*command)[1]["error"]["reason"], "outcome_unknown")
+        self.assertEqual(succeed(cli, "get", "command"), "later")
         api = self.client(self.token)
         wait_until("the token to be accepted", lambda: api.call("default", "get", {"key": "http"}).status == 200)
         for over_thrift.table in "default", "latest":

@@ -96,7 +96,7 @@ constexpr const char* serial = "--serial --nodes 3 --seconds 20 --without tables
 INSTANTIATE_TEST_SUITE_P(OneNode, PlantedBug,
                          testing::Values(BUG(acknowledge_before_sync, single), BUG(reuse_counters, single),
                                          BUG(last_writer_wins, single), BUG(drop_tombstones, single),
-                                         BUG(forget_requests, single)),
+                                         BUG(forget_requests, single), BUG(take_retry_for_new, "--without clock")),
                          name_of_row);
 
 constexpr Planted in_clusters[] = {

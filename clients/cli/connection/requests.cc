@@ -1,5 +1,8 @@
 #include "connection/requests.h"
 
+#include <ctime>
+
+#include "kit/request_id.h"
 #include "kit/text.h"
 
 namespace ashlar::cli {
@@ -44,9 +47,11 @@ Result<bool> is_serial_table(Session& session, const std::string& table) {
 Result<Done> write_key(Session& session, const std::string& table, const std::string& key,
                        thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
                        const std::function<Result<Done>(const GoOn&)>& ask) {
-    // If the user supplied a request ID in the library's own format, it was probably copied from the output of a failed
-    // command. Tell the node that the write is a retry.
-    if (options.request_id.size() == 16 && options.request_id.compare(6, 2, "ms") == 0) options.__set_repeated(true);
+    // A request ID that the user has supplied may have been sent before. It is marked as a retry only if it has a time,
+    // because the nodes could otherwise never accept its first attempt.
+    RequestId given;
+    options.request_id.copy(reinterpret_cast<char*>(given.bytes.data()), given.bytes.size());
+    if (kit::creation_time(given, WallTime{std::time(nullptr) * 1'000'000})) options.__set_repeated(true);
     if (!options.__isset.request_id) options.__set_request_id(new_request_id());
     thrift::GetRequest read;
     read.__set_table(table);

@@ -160,7 +160,9 @@ consensus::Parts Node::Components::consensus_parts() {
         if (!now.replicator.empty()) member::leave_out_replicator(members.self());
         // Refreshes the load and the hint count now, because gossip reports them together with the new epoch.
         publish_load();
-        requests.note_epoch(turn.now.steady, std::exchange(reads_more, false));
+        // Only a founder of the cluster has been a replica from the beginning.
+        const bool is_late = before.epoch().value == 0 && (now.epoch().value > 1 || !changes.state().gaps.empty());
+        requests.note_epoch(turn.now.steady, std::exchange(reads_more, false) || is_late);
         coordinator.ring_changed(turn);
     };
     auto change = [this](const ledger::Agreed& before, const ledger::Agreed& now) {

@@ -98,6 +98,14 @@ RequestRecord RequestRecords::operator[](std::size_t index) const {
     return first_record(at < lists_[0].size() ? lists_[0].substr(at) : lists_[1].substr(at - lists_[0].size()));
 }
 
+WallTime RequestRecords::latest_time() const {
+    WallTime latest{INT64_MIN};
+    for (const View list : lists_)
+        if (!list.empty())
+            latest.us = std::max(latest.us, static_cast<std::int64_t>(first_record(list).time_ms()) * 1000);
+    return latest;
+}
+
 Bytes RequestRecords::before(View plain) const {
     return joined_before(RequestRecords(), plain);
 }

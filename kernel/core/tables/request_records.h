@@ -54,6 +54,8 @@ public:
     bool has(std::uint64_t fingerprint) const;
     std::size_t size() const { return (lists_[0].size() + lists_[1].size()) / record_bytes; }
     RequestRecord operator[](std::size_t index) const;
+    /// Returns the time of the newest record, or the earliest possible time if there is none.
+    WallTime latest_time() const;
 
     /// Returns `plain` prefixed with these records.
     Bytes before(View plain) const;

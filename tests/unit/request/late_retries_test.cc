@@ -30,9 +30,9 @@ protected:
         EXPECT_TRUE(answer.ok()) << answer.value();
         return answer.ok();
     }
-    /// Overwrites the key more often than its entry has request records.
+    /// Overwrites the key more often than either list of its entry's request records has room for.
     void overwrite_often() {
-        for (int i = 0; i < 40; ++i) {
+        for (int i = 0; i < 70; ++i) {
             cluster_.run(milliseconds(10));
             ASSERT_TRUE(succeeds(timed(overwriting("later")), nodes_));
         }
@@ -62,15 +62,18 @@ INSTANTIATE_TEST_SUITE_P(Tables, LateRetry,
                                          std::pair{4u, "last_write_wins"}));
 
 TEST_P(LateRetry, ReplacesNoLaterValueAfterARestart) {
+    overwrite_often();
     const port::Request put = timed(overwriting("first")), remove = timed(removal());
     ASSERT_TRUE(succeeds(put) && succeeds(remove));
-    restart_all();
     overwrite_often();
+    restart_all();
     for (const port::Request& retry : {put, remove}) expect_unknown_outcome(retry, nodes_);
     EXPECT_EQ(value(), "later");
 }
 
 TEST_P(LateRetry, BringsNoRemovedKeyBack) {
+    overwrite_often();
+    ASSERT_TRUE(succeeds(timed(removal())));
     const port::Request blind = timed(TestNode::put_request("key", "first"));
     const port::Request if_absent = timed(TestNode::order_of(Call::put_if, "key", "first"));
     ASSERT_TRUE(succeeds(if_absent) && succeeds(blind));
@@ -123,6 +126,16 @@ TEST_P(LateRetry, FromAFastClockIsRecognisedByItsRecord) {
     EXPECT_EQ(value(), "later");
 }
 
+TEST_P(LateRetry, FromAFastClockReplacesNoLaterValueOnceItsRecordHasBeenDisplaced) {
+    overwrite_often();
+    const port::Request put = timed(overwriting("first"), seconds(300));
+    ASSERT_TRUE(succeeds(put));
+    overwrite_often();
+    restart_all();
+    (void)cluster_.call(1, put);
+    EXPECT_EQ(value(), "later");
+}
+
 TEST_P(LateRetry, IsAssumedOnlyIfTheClientMarksItOrIsNotKnownToMarkItsRetries) {
     restart_all();
     overwrite_often();
@@ -136,6 +149,7 @@ TEST_P(LateRetry, IsAssumedOnlyIfTheClientMarksItOrIsNotKnownToMarkItsRetries) {
 
 TEST_P(LateRetry, IsNotAppliedByACoordinatorThatMissedTheFirstAttempt) {
     if (nodes_ == 1) return;
+    overwrite_often();
     const port::Request put = timed(overwriting("first"));
     cluster_.isolate(3);
     cluster_.hold_back("push_hint");
@@ -144,6 +158,14 @@ TEST_P(LateRetry, IsNotAppliedByACoordinatorThatMissedTheFirstAttempt) {
     overwrite_often();
     (void)cluster_.call(3, put);
     EXPECT_EQ(value(), "later");
+}
+
+class LateRetryInFiveNodes : public LateRetry {};
+INSTANTIATE_TEST_SUITE_P(Tables, LateRetryInFiveNodes, testing::Values(std::pair{5u, "dotted_version_vector"}));
+
+TEST_P(LateRetryInFiveNodes, IsNotAssumedJustBecauseMostReplicasAreDown) {
+    cluster_.lose({2, 3});
+    for (const char* next : {"one", "two", "three"}) EXPECT_TRUE(succeeds(timed(overwriting(next))));
 }
 
 class LateCrdtRetry : public LateRetry {};

@@ -14,7 +14,9 @@ RecentRequests::Name name(std::uint64_t n) {
 
 TEST(RequestMemory, CannotRuleOutARequestFromBeforeTheStartOrFromBeforeAHandover) {
     RequestMemory memory;
-    memory.begin(Instant{1000});
+    memory.begin(Instant{1000}, true);
+    EXPECT_FALSE(memory.may_have_seen(name(1), Instant{999}));
+    memory.begin(Instant{1000}, false);
     EXPECT_TRUE(memory.may_have_seen(name(1), Instant{999}));
     EXPECT_FALSE(memory.may_have_seen(name(1), Instant{1000}));
     memory.replicated.add(name(1), {}, Instant{1500});

@@ -287,8 +287,8 @@ port::Objection admit_item(const AdmissionContext& gate, const port::Turn& turn,
         }
         auto given = admit_context(gate, turn, table, item.key, item.has_context ? item.context : View{});
         if (!given) return about_context(given.error());
-        op.may_repeat =
-            request.repeated ? op.request.given() : request.omits_repeated && kit::is_marked_as_timed(op.request);
+        op.may_repeat = op.request.given() &&
+                        (request.repeated || (request.omits_repeated && kit::creation_time(op.request, turn.now.wall)));
         op.serial.repeated = request.repeated;
         op.serial.increment = request.increment;
         op.serial.increment.adds_ttl = request.increment.adds_ttl && item.has_ttl && item.ttl.us != 0;

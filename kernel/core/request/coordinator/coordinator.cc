@@ -56,7 +56,9 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
       supervisor_(context_, members, ops_, *this, {reads_, versions_, writes_, scans_, forwarder_}, meter) {}
 
 void Coordinator::begin(const port::Turn& turn) {
-    context_.requests.begin(turn.now.steady);
+    const Ring& ring = *context_.catalogue.ring();
+    context_.requests.begin(turn.now.steady,
+                            ring.epoch.value <= 1 && ring.members.size() <= 1 && context_.dots.last() == 0);
     early_until_ = turn.now.steady + early_most;
 }
 

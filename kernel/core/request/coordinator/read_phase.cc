@@ -112,7 +112,7 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
         replies_.send_not_stored(turn, op, reading);
         return lifecycle_.answered(turn, op.id);
     }
-    if (op.may_repeat && retries_.refuse_if_in_doubt(turn, op, reading)) return;
+    if (op.may_repeat && retries_.refuse_if_in_doubt(turn, op, reading, entry)) return;
     if (!is_conditional) {
         op.writing.found = has_value;
         op.quorum.drop_requirements();

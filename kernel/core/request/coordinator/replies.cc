@@ -53,7 +53,7 @@ port::Failure Replies::failure_of(const Operation& op, const port::Rejection& wh
         failure.error.detail +=
             kit::text(": ", lack->must, " required", lack->place(), ", ", lack->can, " of ", lack->of, " available");
     // The node that has forwarded a write adds these words itself.
-    if (op.writing.applied && op.target != &origin_) failure.error.detail.append(may_still_land);
+    if (op.writing.applied && !is_unknown && op.target != &origin_) failure.error.detail.append(may_still_land);
     return failure;
 }
 

@@ -134,15 +134,12 @@ void Retries::finish_forwarded(const port::Turn& turn, Operation& op, View held)
     lifecycle_.refuse(turn, op.id, fail(Code::unavailable, "this node has not received the write"));
 }
 
-bool Retries::refuse_if_in_doubt(const port::Turn& turn, Operation& op, const Reading* reading) {
+bool Retries::refuse_if_in_doubt(const port::Turn& turn, Operation& op, const Reading* reading, View entry) {
     op.may_repeat = false;
     const Duration age = age_of_request(op, turn.now.wall);
-    // The replicas that a read could not reach may be the ones that have seen the first attempt.
-    const port::Achieved read = op.quorum.achieved();
-    const bool is_partial = op.stage() == Stage::deciding && read.owners < read.needed;
-    const bool is_new = !is_partial && !op.retry.may_have_seen &&
-                        !context_.requests.may_have_seen(name_of(op), Instant{turn.now.steady.us - age.us});
-    if (is_new || !could_undo_later_write(turn.now.wall, op, reading)) return false;
+    const bool is_new =
+        !op.retry.may_have_seen && !context_.requests.may_have_seen(name_of(op), Instant{turn.now.steady.us - age.us});
+    if (is_new || !could_undo_later_write(turn.now.wall, op, reading, entry)) return false;
     in_doubt_.add();
     const std::string created = kit::creation_time(op.request, turn.now.wall)
                                     ? kit::text("was created ", age.us / 1000, " ms ago by this node's clock")
@@ -156,10 +153,10 @@ bool Retries::refuse_if_in_doubt(const port::Turn& turn, Operation& op, const Re
     return true;
 }
 
-bool Retries::holds_back(const port::Turn& turn, Operation& op, const Reading* reading) {
+bool Retries::holds_back(const port::Turn& turn, Operation& op, const Reading* reading, View entry) {
     // A CRDT operation is retried only at its coordinator, so the other replicas need not be asked.
-    if (is_operation(context_.catalogue.at(op.table), op)) return refuse_if_in_doubt(turn, op, reading);
-    if (!could_undo_later_write(turn.now.wall, op, reading)) return false;
+    if (is_operation(context_.catalogue.at(op.table), op)) return refuse_if_in_doubt(turn, op, reading, entry);
+    if (!could_undo_later_write(turn.now.wall, op, reading, entry)) return false;
     op.retry.needs_read = true;
     lifecycle_.proceed(turn, op.id);
     return true;
@@ -167,7 +164,7 @@ bool Retries::holds_back(const port::Turn& turn, Operation& op, const Reading* r
 
 /// A first attempt that took effect has left its own version or a later one, until the key's tombstones are purged.
 /// Without such a version, the write is as good as new.
-bool Retries::could_undo_later_write(WallTime now, const Operation& op, const Reading* reading) const {
+bool Retries::could_undo_later_write(WallTime now, const Operation& op, const Reading* reading, View entry) const {
     const tables::ServedTable& table = context_.catalogue.at(op.table);
     const bool is_remove = op.call == port::Call::remove;
     // A restored value keeps its place among the other writes, because it has its original timestamp.
@@ -181,8 +178,11 @@ bool Retries::could_undo_later_write(WallTime now, const Operation& op, const Re
     const bool replaces = is_operation(table, op) ? !has_value || reading->versions.front().value_kind != "counter"
                                                   : op.replaces_found() || table.resolver.stamps_decide();
     if (!replaces && (has_value || is_remove)) return false;
+    // A request record is dated after those that it displaces, even if they came from a fast clock.
+    const bool has_later_record = since <= tables::RequestRecords(entry).latest_time();
     return std::ranges::any_of(reading->versions, [&](const Version& version) {
-        return since <= latest_time_of(version) && (op.seen.empty() || !kit::context_holds(op.seen, version.dot));
+        return (has_later_record || since <= latest_time_of(version)) &&
+               (op.seen.empty() || !kit::context_holds(op.seen, version.dot));
     });
 }
 

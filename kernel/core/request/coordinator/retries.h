@@ -44,14 +44,14 @@ public:
     void finish_forwarded(const port::Turn& turn, Operation& op, View held);
 
     // These two functions judge a write with Operation::may_repeat that was not recognised. `reading` is the key's
-    // entry, or nullptr if there is none. If they return true, the caller must leave the operation alone.
+    // decoded `entry`, or nullptr if there is none. If they return true, the caller must leave the operation alone.
     /// Rejects the write if an earlier attempt cannot be ruled out, and applying it again could undo a later write.
-    bool refuse_if_in_doubt(const port::Turn& turn, Operation& op, const Reading* reading);
+    bool refuse_if_in_doubt(const port::Turn& turn, Operation& op, const Reading* reading, View entry);
     /// Judges a write that has not read the replicas. If it could undo a later write, it starts again with such a read.
-    bool holds_back(const port::Turn& turn, Operation& op, const Reading* reading);
+    bool holds_back(const port::Turn& turn, Operation& op, const Reading* reading, View entry);
 
 private:
-    bool could_undo_later_write(WallTime now, const Operation& op, const Reading* reading) const;
+    bool could_undo_later_write(WallTime now, const Operation& op, const Reading* reading, View entry) const;
     bool is_only_replica(const Operation& op) const;
     bool still_holds(const port::Turn& turn, const Operation& op, View held);
 

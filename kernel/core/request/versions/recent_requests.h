@@ -86,7 +86,11 @@ public:
         return !coordinated.knows_all_since(created) || !replicated.knows_all_since(created) ||
                coordinated.find(name) != nullptr || replicated.find(name) != nullptr;
     }
-    void begin(Instant now) { coordinated.doubt_before(now); }
+    /// A node that has never stored a write has nothing to forget, so a slow clock cannot make new writes look late.
+    void begin(Instant now, bool is_unused) {
+        epoch_began_ = now;
+        if (!is_unused) coordinated.doubt_before(now);
+    }
     /// A node that begins to serve reads of a partition has received its writes since the previous epoch at the latest,
     /// when the handover began. It knows nothing about the requests before that.
     void note_epoch(Instant now, bool reads_more) {
