@@ -30,9 +30,9 @@ protected:
         EXPECT_TRUE(answer.ok()) << answer.value();
         return answer.ok();
     }
-    /// Overwrites the key more often than either list of its entry's request records has room for.
+    /// Overwrites the key more often than its entry has room for request records.
     void overwrite_often() {
-        for (int i = 0; i < 70; ++i) {
+        for (int i = 0; i < 130; ++i) {
             cluster_.run(milliseconds(10));
             ASSERT_TRUE(succeeds(timed(overwriting("later")), nodes_));
         }
@@ -127,10 +127,11 @@ TEST_P(LateRetry, FromAFastClockIsRecognisedByItsRecord) {
 }
 
 TEST_P(LateRetry, FromAFastClockReplacesNoLaterValueOnceItsRecordHasBeenDisplaced) {
-    overwrite_often();
-    const port::Request put = timed(overwriting("first"), seconds(300));
+    for (int i = 0; i < 64; ++i) ASSERT_TRUE(succeeds(timed(overwriting("earlier"), seconds(3))));
+    const port::Request put = timed(overwriting("first"), seconds(3));
     ASSERT_TRUE(succeeds(put));
     overwrite_often();
+    cluster_.run(seconds(3));
     restart_all();
     (void)cluster_.call(1, put);
     EXPECT_EQ(value(), "later");

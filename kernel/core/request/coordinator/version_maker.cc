@@ -214,8 +214,9 @@ Change VersionMaker::stamped_change(const port::Turn& turn, Operation& op, const
 }
 
 /// Decides whether the entry stores the request ID, to recognise late duplicates. Last-write-wins tables and standalone
-/// nodes need that only for an ID from a fast clock, whose time does not show which writes came later. Its record stays
-/// until that time has passed. CRDT operations get no record, since they are merged into the value.
+/// nodes need that only for an ID from a fast clock, whose time does not show which writes came later. Its record goes
+/// into the list from which later writes cannot evict it. CRDT operations get no record, since they are merged into the
+/// value.
 tables::Recording VersionMaker::recording_of(const port::Turn& turn, const Operation& op, tables::ServedTable& table,
                                              const Held* held) {
     tables::Recording out;
@@ -225,8 +226,9 @@ tables::Recording VersionMaker::recording_of(const port::Turn& turn, const Opera
         out.now = is_ahead ? std::min(created, now + record_lead_most) : now;
         out.adds = (is_ahead || !table.resolver.stamps_decide()) && records_.is_on(turn.now.steady, is_ahead) &&
                    !is_operation(table, op);
+        out.in_doubt =
+            out.adds && (is_ahead || records_.is_in_doubt(turn.now.steady, table.placement->writers(op.token)));
     }
-    if (out.adds) out.in_doubt = records_.is_in_doubt(turn.now.steady, table.placement->writers(op.token));
     if (held != nullptr && op.lookup.past && kit::has_records(held->entry)) out.horizon = records_.horizon(turn.now);
     return out;
 }
