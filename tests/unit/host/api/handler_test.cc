@@ -81,14 +81,14 @@ protected:
     HandlerTest()
         : node_(reactor_, calls_),
           client_handler_(calls_, node_,
-                          ClientInfo{[] { return HelloFacts{"v", "c", 0, "n", Epoch{7}, 1, 2, 3, 4, "p"}; },
+                          ClientInfo{[] { return HelloFacts{"v", "c", 0, "n", Epoch{7}, 1, 100, 2, 3, 4, "p"}; },
                                      [this]() -> const Ring& { return ring_; },
                                      [this]() -> const std::vector<std::string>& { return addresses_; },
                                      [](const port::User&) { return UserFacts{}; }},
                           {}),
           admin_handler_(
               calls_, node_,
-              server::AdminInfo{[](const port::User&, const port::Need&) { return Result<void>{}; },
+              server::AdminInfo{[](const port::User&, const port::Need&) { return port::Objection(); },
                                 [this]() -> const ledger::State& { return state_; },
                                 [this](bool) {
                                     server::StatusFacts f;

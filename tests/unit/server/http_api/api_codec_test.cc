@@ -198,11 +198,10 @@ TEST(ApiEncoder, ARequestIdMakesAWriteSafeToRetry) {
 }
 
 TEST(ApiEncoder, AnErrorIsClassifiedWithoutReadingItsMessage) {
-    port::Request get;
-    const port::Failure unsupported{fail(Code::unsupported, "any wording"), true, false, {}, {}};
-    EXPECT_NE(api_failure(unsupported, api_asked_of(get)).body.find("any wording"), std::string::npos);
-    get.item.touch = seconds(5);
-    EXPECT_NE(api_failure(unsupported, api_asked_of(get)).body.find("a new ttl_s"), std::string::npos);
+    port::Failure unsupported(fail(Code::unsupported, "any wording"));
+    EXPECT_NE(api_failure(unsupported).body.find("any wording"), std::string::npos);
+    unsupported.reason = wire::Reason::touch_unsupported;
+    EXPECT_NE(api_failure(unsupported).body.find("a new ttl_s"), std::string::npos);
 }
 
 TEST(ApiEncoder, OnlyTwoStatusesStandForAWriteThatMayHaveBeenApplied) {
@@ -210,8 +209,9 @@ TEST(ApiEncoder, OnlyTwoStatusesStandForAWriteThatMayHaveBeenApplied) {
     const auto& documented = description.at("paths").at("/v1/tables/{table}/put").at("post").at("responses");
     for (int code = 1; code <= static_cast<int>(Code::closed); ++code)
         for (const bool may_have_landed : {false, true}) {
-            const HttpResponse response =
-                api_failure({fail(static_cast<Code>(code), "cut \xc3"), false, may_have_landed, {}, {}});
+            port::Failure failure(fail(static_cast<Code>(code), "cut \xc3"));
+            failure.may_have_landed = may_have_landed;
+            const HttpResponse response = api_failure(failure);
             const boost::json::value error = boost::json::parse(response.body);
             EXPECT_EQ(response.status == 410 || response.status == 504, may_have_landed) << response.body;
             EXPECT_EQ(error.at("may_have_been_applied"), may_have_landed);
