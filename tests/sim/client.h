@@ -143,6 +143,7 @@ private:
     WriteNumber begin(const Effort& effort);
     bool is_hasty(const Effort& effort) const;
     void attempt(std::shared_ptr<Effort> effort);
+    void retry_within(std::uint64_t most_ms, const Spot& spot, std::function<void()> retry);
     void settle(std::shared_ptr<Effort> effort, const OwnedAnswer& answer);
     void succeed(const Effort& effort, const OwnedAnswer::One& answer);
     void end(const Effort& effort, Outcome outcome);

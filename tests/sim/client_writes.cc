@@ -136,6 +136,16 @@ void Client::attempt(std::shared_ptr<Effort> effort) {
         send(effort->spot, effort->order, answered);
 }
 
+/// A pending retry counts as in flight, or else it could reach a new table of the same name.
+void Client::retry_within(std::uint64_t most_ms, const Spot& spot, std::function<void()> retry) {
+    town_.watch.in_flight += spot.extra ? 1 : 0;
+    town_.agenda.in(milliseconds(static_cast<std::int64_t>(random_.below(most_ms))),
+                    [this, is_counted = spot.extra, retry = std::move(retry)] {
+                        town_.watch.in_flight -= is_counted ? 1 : 0;
+                        retry();
+                    });
+}
+
 void Client::settle(std::shared_ptr<Effort> effort, const OwnedAnswer& answer) {
     if (!town_.all_record()) town_.model.unrecorded(effort->number);
     if (answer.kind == OwnedAnswer::Kind::reply) {
@@ -157,8 +167,7 @@ void Client::settle(std::shared_ptr<Effort> effort, const OwnedAnswer& answer) {
     const bool again = hasty || (is_safe ? random_.one_in(2) : effort->order.request.given() && effort->doubtful);
     if (again && effort->tries < tries_max && !town_.closed && still_there(effort->spot)) {
         if (!is_safe) town_.model.retried(effort->number);
-        town_.agenda.in(milliseconds(static_cast<std::int64_t>(random_.below(hasty ? 20 : 500))),
-                        [this, effort] { attempt(effort); });
+        retry_within(hasty ? 20 : 500, effort->spot, [this, effort] { attempt(effort); });
         return;
     }
     end(*effort, effort->doubtful ? Outcome::unknown : Outcome::refused);
@@ -274,8 +283,7 @@ void Client::settle_all(const std::shared_ptr<Bundle>& bundle, const OwnedAnswer
     if (again && still_there(bundle->spot)) {
         for (const Effort& effort : bundle->efforts)
             if (effort.reckless) town_.model.retried(effort.number);
-        town_.agenda.in(milliseconds(static_cast<std::int64_t>(random_.below(500))),
-                        [this, bundle] { attempt_all(bundle); });
+        retry_within(500, bundle->spot, [this, bundle] { attempt_all(bundle); });
         return;
     }
     for (const Effort& effort : bundle->efforts) end(effort, effort.doubtful ? Outcome::unknown : Outcome::refused);
