@@ -22,7 +22,7 @@ struct CallOutcome {
     host::ReadOutcome read = host::ReadOutcome::fine;
     Result<void> verdict{};
     wire::Reason reason = wire::Reason::general;  ///< The reason for a negative verdict.
-    Bytes reply{};  ///< A complete reply frame.
+    Bytes reply{};                                ///< A complete reply frame.
     std::optional<port::AdminCall> for_node{};
     Duration time{0};  ///< How long the node may take to answer `for_node`.
 };

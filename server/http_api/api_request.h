@@ -40,7 +40,7 @@ struct ApiRequest {
     host::RequestOptions options;  ///< The caller must still apply these to `node_request`.
     std::vector<port::Item> items;
     port::Following following;
-    bool has_value_without_kind = false;  ///< The request writes a value that it does not declare to be plain.
+    bool has_value_without_kind = false;          ///< The request writes a value that it does not declare to be plain.
     wire::Reason reason = wire::Reason::general;  ///< The reason, if the request could not be decoded.
     DecodedStrings strings;
 };

@@ -43,7 +43,7 @@ private:
 
     std::string cluster_id_;
     std::string last_request_id_;  ///< A write with this ID is a retry.
-    std::string table_id_;  ///< The table's ID, as its causal contexts contain it.
+    std::string table_id_;         ///< The table's ID, as its causal contexts contain it.
     std::size_t entry_bytes_max_ = 0, frame_bytes_max_ = 0;
     bool reports_state_ = false;  ///< The node that responded last is of version 0.12.0 or later.
     bool is_promoted_ = false;

@@ -115,8 +115,8 @@ private:
     const std::vector<std::string>& keys_;
     std::vector<bool> is_done_;
     std::map<std::string, std::string> reasons_;  ///< For each key that failed permanently.
-    std::optional<Fault> failure_;  ///< The fault of the last item that failed permanently.
-    bool is_in_doubt_ = false;      ///< An item that failed permanently may have been written.
+    std::optional<Fault> failure_;                ///< The fault of the last item that failed permanently.
+    bool is_in_doubt_ = false;                    ///< An item that failed permanently may have been written.
 };
 
 /// Reads the causal contexts with which these keys should be removed. The result omits a key if the table is serial,

@@ -126,11 +126,11 @@ struct Request {
     std::optional<bool> strict;  ///< Whether to use a strict quorum. If unset, the table decides.
     Sync sync = Sync::table_default;
     RequestId request;
-    bool repeated = false;     ///< The client has sent this request before, with the same request ID.
-    bool only_serial = false;  ///< The request fails unless the table is serial.
+    bool repeated = false;         ///< The client has sent this request before, with the same request ID.
+    bool only_serial = false;      ///< The request fails unless the table is serial.
     bool omits_repeated = false;   ///< The client is not known to set `repeated` on its retries.
     bool is_merged_value = false;  ///< The values may be as large as Limits::merged_bytes().
-    Instant deadline;          ///< The host applies the default and the maximum.
+    Instant deadline;              ///< The host applies the default and the maximum.
     // The arguments of a scan.
     View page;  ///< The page token at which to resume, if `has_page` is set.
     bool has_page = false;

@@ -125,10 +125,10 @@ struct ForwardRequest {
     Consistency read;
     Consistency write;
     Duration left{0};
-    WallTime unused{0};   ///< Always 0.
-    bool waits = false;   ///< The receiver responds with ForwardReady, and waits for ForwardStart.
-    WallTime expires{0};  ///< If set, the exact expiry time, which overrides `ttl`.
-    WallTime written{0};  ///< If set, the original write time of a restored value.
+    WallTime unused{0};       ///< Always 0.
+    bool waits = false;       ///< The receiver responds with ForwardReady, and waits for ForwardStart.
+    WallTime expires{0};      ///< If set, the exact expiry time, which overrides `ttl`.
+    WallTime written{0};      ///< If set, the original write time of a restored value.
     bool may_repeat = false;  ///< Since protocol 18: the client may have sent this write before.
 };
 struct OrderValue {

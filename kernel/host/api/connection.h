@@ -150,9 +150,9 @@ private:
     std::size_t unwanted_ = 0;     ///< The remaining bytes of a rejected request, which are discarded.
     Bytes out_;                    ///< Replies. The bytes from offset sent_ on have not been sent yet.
     std::size_t sent_ = 0;
-    std::shared_ptr<Handshake> handshake_;  ///< Set during the TLS handshake, which then uses new_socket_.
-    std::shared_ptr<TlsSession> tls_;       ///< Null for a plaintext connection.
-    std::size_t encrypted_ = 0;             ///< With TLS, the length of the encrypted prefix of out_.
+    std::shared_ptr<Handshake> handshake_;            ///< Set during the TLS handshake, which then uses new_socket_.
+    std::shared_ptr<TlsSession> tls_;                 ///< Null for a plaintext connection.
+    std::size_t encrypted_ = 0;                       ///< With TLS, the length of the encrypted prefix of out_.
     std::unique_ptr<const port::Rejection> refusal_;  ///< If set, every call is rejected with this error.
     std::deque<Slot> slots_;
     std::uint64_t first_slot_ = 0;  ///< The slot number of slots_.front().

@@ -127,8 +127,8 @@ struct WriteOptions {
     Sync sync = Sync::always;
     ContextSource context = ContextSource::none;
     bool overwrite = false;
-    bool drawn = false;    ///< The client gave no request ID, and a node generated one to forward the write.
-    bool doubted = false;  ///< The context names versions unknown to this node, so a read must confirm them.
+    bool drawn = false;       ///< The client gave no request ID, and a node generated one to forward the write.
+    bool doubted = false;     ///< The context names versions unknown to this node, so a read must confirm them.
     bool may_repeat = false;  ///< The client may have sent this write before, and Retries has yet to judge that.
 };
 
