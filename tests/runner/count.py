@@ -9,6 +9,8 @@ import passed as memory
 
 REASON_LINES = 5
 SKIP_REASONS = 10
+# Meson copies a test's output into its result file unchanged, and XML forbids terminal colour codes and other control characters.
+NOT_XML = re.compile(r"\x1b\[[0-9;]*m|[\x00-\x08\x0b\x0c\x0e-\x1f]")
 
 
 def reason(suite: tree.Element, case: tree.Element) -> list[str]:
@@ -29,7 +31,7 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
     for name in files:
         if os.path.getmtime(name) < os.path.getmtime(begun):
             continue
-        results = tree.parse(name)
+        results = tree.fromstring(NOT_XML.sub("", name.read_text(encoding="utf-8", errors="replace")))
         # The process runner's output is long, so print only its final list of failures.
         for said in results.iter("system-err"):
             text = said.text or ""
