@@ -83,7 +83,7 @@ std::string CapacityWatch::hot_key_of(const wire::RosterEntry& entry) const {
     if (access::is_closed(agreed(), &*table)) return "in table " + table->name;
     std::string key;
     for (const char letter : entry.hot_key.key)
-        key += letter < 0x20 || letter == 0x7f ? std::string("?") : std::string(1, letter);
+        key += letter < ' ' || letter > '~' ? std::string("?") : std::string(1, letter);
     return kit::text("'", key, entry.hot_key.cut ? "...' in table " : "' in table ", table->name);
 }
 

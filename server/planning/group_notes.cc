@@ -17,7 +17,7 @@ constexpr std::size_t groups_named_most = 5;
 std::string group_words(const ledger::Agreed& agreed, const port::Table& table, View name, bool cut) {
     if (access::is_closed(agreed, &table)) return "a key group in table " + table.name;
     std::string shown;
-    for (const char letter : name) shown += letter < 0x20 || letter == 0x7f ? '?' : letter;
+    for (const char letter : name) shown += letter < ' ' || letter > '~' ? '?' : letter;
     return kit::text("key group '", shown, cut ? "...' in table " : "' in table ", table.name);
 }
 

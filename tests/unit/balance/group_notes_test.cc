@@ -56,6 +56,11 @@ TEST_F(KeyGroupReport, EachGroupIsListedOnceWithItsLargestReportedSize) {
     EXPECT_TRUE(notes.hot[0].starts_with("key group 'ann/' in table carts receives 40% of the requests to n1, n2"));
 }
 
+TEST_F(KeyGroupReport, BytesBeyondAsciiAreHiddenWhetherOrNotCharIsSigned) {
+    entries[0].large_groups = {{TableId{1}, "a\x80z\xff/", false, 120'000, 0}};
+    EXPECT_EQ(server::group_notes(agreed, standings).largest, "key group 'a?z?/' in table carts (120000 keys, 0 MB)");
+}
+
 TEST_F(KeyGroupReport, AHotKeyIsNotListedAsAHotGroupAndRestrictedTablesHideTheirGroupNames) {
     entries[0].hot_key = {TableId{1}, "ann/cart", false, 800, 500};
     entries[0].large_groups = {{TableId{1}, "ann/", false, 120'000, 0}};
