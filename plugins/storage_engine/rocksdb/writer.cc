@@ -78,7 +78,7 @@ Result<void> Writer::retire(const Retirement& retirement) {
     if (retirement.tokens.last < retirement.tokens.first)
         return fail(Code::invalid_request, "the token range ends before it begins");
     std::vector<TableId> tables{retirement.table};
-    if (retirement.table.value == 0) tables.assign(tables_->begin(), tables_->end());
+    if (retirement.table.value == 0) tables = std::vector(tables_->begin(), tables_->end());
     for (const TableId table : tables) {
         if (retirement.whole)
             retirements_.withdraw_permits(table, retirement.tokens);
