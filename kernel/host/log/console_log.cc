@@ -1,8 +1,6 @@
 #include "host/log/console_log.h"
 
 #include <signal.h>
-#include <spdlog/details/log_msg.h>
-#include <spdlog/pattern_formatter.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +9,7 @@
 #include <mutex>
 
 #include "host/log/audit_file.h"
+#include "host/log/console_line.h"
 #include "host/log/journal.h"
 #include "host/log/log_writer.h"
 #include "host/os/clocks.h"
@@ -19,34 +18,11 @@
 namespace ashlar::host {
 namespace {
 
-constexpr const char* pattern = "%Y-%m-%dT%H:%M:%S.%e%z %l %v";
-
-spdlog::level::level_enum level_of(LogLevel level) {
-    switch (level) {
-        case LogLevel::debug:
-            return spdlog::level::debug;
-        case LogLevel::info:
-            return spdlog::level::info;
-        case LogLevel::warn:
-            return spdlog::level::warn;
-        case LogLevel::error:
-            return spdlog::level::err;
-    }
-    return spdlog::level::info;
-}
-
-std::string formatted(spdlog::formatter& formatter, LogLevel level, View text) {
-    spdlog::memory_buf_t line;
-    formatter.format(spdlog::details::log_msg("ashlard", level_of(level), {text.data(), text.size()}), line);
-    return {line.data(), line.size()};
-}
-
 /// Formats the line that reports dropped lines. Called on the log thread.
 std::string lost_note(std::uint64_t lost, bool in_journal) {
     const std::string text =
         kit::text(lost, " log lines were dropped here because the log reader was too slow or its disk was full");
-    spdlog::pattern_formatter formatter(pattern);
-    return in_journal ? journal_line(LogLevel::warn, text, {}) : formatted(formatter, LogLevel::warn, text);
+    return in_journal ? journal_line(LogLevel::warn, text, {}) : console_line(wall_now(), LogLevel::warn, text);
 }
 
 std::unique_ptr<LogWriter> writer_to(bool in_journal, std::shared_ptr<Meter> meter) {
@@ -96,7 +72,6 @@ struct ConsoleLog::Sink {
     const bool in_journal = leads_to_journal(STDERR_FILENO);
     std::atomic<LogLevel> least{LogLevel::info};
     std::mutex lock;  ///< Protects the members below.
-    spdlog::pattern_formatter formatter{pattern};
     std::string always;
     std::unique_ptr<LogWriter> writer;
     std::unique_ptr<AuditFile> audit;
@@ -158,7 +133,7 @@ void ConsoleLog::write_fields(LogLevel level, View line, std::initializer_list<L
         const std::string text = without_controls(line);
         const std::lock_guard held(sink_->lock);
         sink_->writer->write(sink_->in_journal ? journal_line(level, text, fields, sink_->always)
-                                               : formatted(sink_->formatter, level, text));
+                                               : console_line(wall_now(), level, text));
         if (sink_->audit && !audit.empty()) sink_->audit->write(wall_now(), audit, field("user"), text);
     } catch (...) {
         // A log line that cannot be written must not stop the node.

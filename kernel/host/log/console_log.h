@@ -1,5 +1,5 @@
 // The node's log. On standard error a line has a time, a level and a text; in systemd's journal it has a level, a text
-// and fields. The class may be used on any thread, and is the only user of spdlog.
+// and fields. The class may be used on any thread.
 //
 // Writing never blocks on the log's reader (see log_writer.h), and queued lines are flushed at a crash. Control
 // characters are replaced by spaces, because parts of a line may come from peers, which could otherwise forge lines.

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "host/files/data_directory.h"
+#include "host/log/console_line.h"
 #include "host/log/console_log.h"
 #include "host/log/log_writer.h"
 #include "host/metrics/metrics.h"
@@ -137,6 +138,25 @@ TEST(LogWriter, ShutsDownEvenIfNobodyReads) {
     lines.write("to nobody\n");
     EXPECT_TRUE(lines.drain(seconds(60))) << "what is refused is not waited for";
     EXPECT_GE(meter->counter("log_lines_lost").value.load(), 1);
+}
+
+TEST(ConsoleLog, ALineHasTheLocalTimeWithItsOffsetAndTheLevel) {
+    const auto lines_in = [](const char* zone) {
+        ::setenv("TZ", zone, 1);
+        ::tzset();
+        std::string lines;
+        for (LogLevel level : {LogLevel::debug, LogLevel::info, LogLevel::warn, LogLevel::error})
+            lines += console_line(WallTime{86'400'007'999}, level, "{text}");
+        return lines;
+    };
+    const char* const zone = ::getenv("TZ");
+    const std::string before = zone == nullptr ? "" : zone;
+    EXPECT_EQ(lines_in("UTC0"),
+              "1970-01-02T00:00:00.007+00:00 debug {text}\n1970-01-02T00:00:00.007+00:00 info {text}\n"
+              "1970-01-02T00:00:00.007+00:00 warning {text}\n1970-01-02T00:00:00.007+00:00 error {text}\n");
+    EXPECT_TRUE(lines_in("NST3:30").starts_with("1970-01-01T20:30:00.007-03:30 debug "));
+    zone == nullptr ? ::unsetenv("TZ") : ::setenv("TZ", before.c_str(), 1);
+    ::tzset();
 }
 
 TEST(ConsoleLog, QueuedLinesAreFlushedAtACrash) {
