@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Keeps a SQLite copy of a table current by following the table's change feed.
 
     ashlar table alter baskets --changes 24h

@@ -1,14 +1,12 @@
 # Builds from the source on Fedora and openSUSE:  rpmbuild --rebuild ashlar-@VERSION@-1.src.rpm
-# tools/package hands over a finished build with --define "ashlar_build DIRECTORY". It may come from a distribution whose
-# libraries have other names, so ashlar-libs then brings those that differ between distributions (packaging/rpm/own_libraries).
+# tools/package hands over a finished portable build with --define "ashlar_build DIRECTORY". It keeps Debian's plugin directory.
 %global plugins %{_libdir}/ashlar/plugins
 %{?ashlar_build:%global plugins /usr/lib/%{ashlar_triplet}/ashlar/plugins}
-%{?ashlar_build:%global own_libraries /usr/lib/%{ashlar_triplet}/ashlar/private}
-# Other packages must not depend on the plugins or the private libraries.
-%global __provides_exclude_from ^(%{plugins}%{?own_libraries:|%{own_libraries}.*})/.*$
+%global private %(dirname %{plugins})/private
+# Other packages must not depend on the plugins or their private libraries.
+%global __provides_exclude_from ^(%{plugins}|%{private}.*)/.*$
+%global __requires_exclude ^libashlar-
 %global __requires_exclude_from ^%{_datadir}/ashlar/autoscale/ec2-node$
-%{?ashlar_build:%global __requires_exclude ^lib(boost_|bz2|fmt|gflags|rocksdb|spdlog|thrift|yaml-cpp)}
-%{?ashlar_build:%global needs_libraries Requires: ashlar-libs%{?_isa} = %{version}-%{release}}
 # A build from the source has the rocksdb engine only for the versions that plugins/storage_engine/rocksdb/check_version accepts.
 %global has_rocksdb %(pkg-config --exists 'rocksdb >= 7.8, rocksdb < 7.9' || pkg-config --exists 'rocksdb >= 9.9, rocksdb < 11.9' && echo 1 || echo 0)
 %{!?_unitdir:%global _unitdir /usr/lib/systemd/system}
@@ -18,15 +16,16 @@ Name: ashlar
 Version: @VERSION@
 Release: 1%{?dist}
 Summary: Command-line client for a distributed key-value store
-License: Apache-2.0
 %{?ashlar_build:Packager: @MAINTAINER@}
 Group: Productivity/Databases/Clients
 Source0: %{name}-%{version}.tar.gz
-%{?needs_libraries}
+# Up to 0.15.0, the package ashlar-libs held private copies of libraries.
+Obsoletes: ashlar-libs < 0.16.0
+@BUNDLED_cli@
 %if 0%{!?ashlar_build:1}
 BuildRequires: gcc-c++ >= 12, meson >= 1.0, python3, thrift
 BuildRequires: boost-devel >= 1.81, cppzmq-devel, gtest-devel, cli11-devel
-BuildRequires: pkgconfig(liblz4), pkgconfig(libxxhash), pkgconfig(libzmq), pkgconfig(libzstd), pkgconfig(spdlog)
+BuildRequires: pkgconfig(liblz4), pkgconfig(libxxhash), pkgconfig(libzmq), pkgconfig(libzstd)
 BuildRequires: pkgconfig(libsystemd), pkgconfig(openssl) >= 3, pkgconfig(rocksdb) >= 7.8, pkgconfig(thrift), pkgconfig(yaml-cpp), pkgconfig(zlib)
 %endif
 
@@ -40,7 +39,8 @@ Summary: Server of the Ashlar distributed key-value store
 Group: Productivity/Databases/Servers
 Requires(pre): /usr/sbin/groupadd, /usr/sbin/useradd
 Recommends: ashlar
-%{?needs_libraries}
+Obsoletes: ashlar-libs < 0.16.0
+@BUNDLED_server@
 @CONTRACTS@
 
 %description server
@@ -57,7 +57,8 @@ Summary: Headers and test suites for Ashlar plugins
 Group: Development/Libraries/C and C++
 Provides: ashlar-dev = %{version}-%{release}
 Requires: /usr/bin/pkg-config, pkgconfig(libxxhash)
-%{?needs_libraries}
+Obsoletes: ashlar-libs < 0.16.0
+@BUNDLED_dev@
 
 %description devel
 Plugins determine how an Ashlar node stores data, places replicas, resolves
@@ -69,7 +70,8 @@ simulator ashlar-sim.
 Summary: C++ client library for the Ashlar distributed key-value store
 Group: Development/Libraries/C and C++
 Provides: ashlar-client-static = %{version}-%{release}
-Provides: bundled(thrift) = %(pkg-config --modversion thrift 2>/dev/null || echo 0)
+%{!?ashlar_build:Provides: bundled(thrift) = %(pkg-config --modversion thrift 2>/dev/null || echo 0)}
+@BUNDLED_client@
 Requires: /usr/bin/pkg-config, pkgconfig(libssl) >= 3, pkgconfig(libcrypto)
 
 %description client-devel
@@ -79,14 +81,6 @@ cluster. The library handles TLS, safe retries and fail-over between nodes.
 It includes a private copy of the parts of Apache Thrift that it uses.
 
 %if 0%{?ashlar_build:1}
-%package libs
-Summary: Private libraries for Ashlar
-Group: Productivity/Databases/Servers
-
-%description libs
-This package contains the libraries whose versions differ between
-distributions. They are installed in a directory that only Ashlar uses.
-
 %debug_package
 %endif
 
@@ -99,25 +93,42 @@ distributions. They are installed in a directory that only Ashlar uses.
 %if %{has_rocksdb}
 %global rocksdb_option enabled
 %endif
-%meson -Dunity=on -Dunity_size=10 -Db_pch=false -Dwerror=false -Drocksdb=%{rocksdb_option}
+%meson -Dunity=on -Dunity_size=10 -Db_pch=false -Dwerror=false -Dportable=disabled -Drocksdb=%{rocksdb_option}
 %meson_build
 %endif
 
 %install
 %if 0%{?ashlar_build:1}
 packaging/stage %{ashlar_build} %{buildroot}
-packaging/rpm/own_libraries %{buildroot} %{own_libraries} @OWN_MODULES@
 # Compilers, pkg-config and CMake do not search Debian's library directory on other distributions.
 debian_lib=%{buildroot}/usr/lib/%{ashlar_triplet}
 mkdir -p %{buildroot}%{_libdir}/pkgconfig
 mv $debian_lib/cmake $debian_lib/libashlar-client.a %{buildroot}%{_libdir}
-sed 's,^prefix=.*,prefix=%{_prefix},; s,^libdir=.*,libdir=%{_libdir},' $debian_lib/pkgconfig/ashlar-client.pc >%{buildroot}%{_libdir}/pkgconfig/ashlar-client.pc
+for name in ashlar-client ashlar-plugin; do
+  sed 's,^prefix=.*,prefix=%{_prefix},; s,^libdir=.*,libdir=%{_libdir},' $debian_lib/pkgconfig/$name.pc >%{buildroot}%{_libdir}/pkgconfig/$name.pc
+done
 rm $debian_lib/pkgconfig/ashlar-client.pc
 gzip -9n %{buildroot}%{_mandir}/man*/*
 %else
 packaging/stage %{_vpath_builddir} %{buildroot}
 %endif
 rm %{buildroot}/contracts
+
+%preun
+if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
+  systemctl stop ashlar-backup.timer ashlar-backup.service ashlar-autoscale.service 'ashlar-mirror@*.service' || :
+  systemctl --no-reload disable ashlar-backup.timer ashlar-autoscale.service ashlar-mirror@.service || :
+fi
+
+%postun
+if [ -d /run/systemd/system ]; then systemctl daemon-reload || :; fi
+
+# An upgrade restarts the services that are running. A backup that is in progress finishes with the old program.
+%posttrans
+if [ -d /run/systemd/system ]; then
+  systemctl daemon-reload || :
+  systemctl try-restart ashlar-autoscale.service ashlar-backup.timer 'ashlar-mirror@*.service' || :
+fi
 
 %pre server
 getent group ashlar >/dev/null || groupadd --system ashlar
@@ -150,7 +161,7 @@ if [ -d /run/systemd/system ]; then
 fi
 
 %files
-%license LICENSE
+%license LICENSE %{?ashlar_build:licences/cli/*}
 %doc CHANGELOG.md CONTRIBUTING.md docs
 %{_bindir}/ashlar
 %dir %{_datadir}/ashlar
@@ -165,7 +176,7 @@ fi
 %{_datadir}/zsh/site-functions/_ashlar
 
 %files server
-%license LICENSE
+%license LICENSE %{?ashlar_build:licences/server/*}
 %doc CHANGELOG.md CONTRIBUTING.md docs
 %dir %{_sysconfdir}/ashlar
 %config(noreplace) %{_sysconfdir}/ashlar/ashlar.yaml
@@ -183,7 +194,7 @@ fi
 %{_mandir}/man8/ashlard.8*
 
 %files devel
-%license LICENSE
+%license LICENSE %{?ashlar_build:licences/dev/*}
 %{_bindir}/ashlar-plugin-test
 %{_bindir}/ashlar-sim
 %{_includedir}/ashlar
@@ -196,10 +207,11 @@ fi
 %{_datadir}/ashlar/template
 %{_mandir}/man1/ashlar-plugin-test.1*
 %{_mandir}/man1/ashlar-sim.1*
-/usr/lib*/%{?ashlar_triplet:%{ashlar_triplet}/}pkgconfig/ashlar-plugin.pc
+%{_libdir}/pkgconfig/ashlar-plugin.pc
+%{?ashlar_build:/usr/lib/%{ashlar_triplet}/pkgconfig/ashlar-plugin.pc}
 
 %files client-devel
-%license LICENSE packaging/client/NOTICE
+%license LICENSE packaging/client/NOTICE %{?ashlar_build:licences/client/*}
 %doc docs/examples/cpp/*
 %dir %{_includedir}/ashlar
 %{_includedir}/ashlar/client.h
@@ -207,11 +219,6 @@ fi
 %{_libdir}/libashlar-client.a
 %{_libdir}/pkgconfig/ashlar-client.pc
 
-%if 0%{?ashlar_build:1}
-%files libs
-%license licenses/*
-%{own_libraries}
-%endif
 %if 0%{?ashlar_build:1} || %{has_rocksdb}
 @OWN_PLUGINS@
 %endif

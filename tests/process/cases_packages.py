@@ -89,16 +89,29 @@ class Installed(Packages):
         root.install(debs(PACKAGES, "ashlar-server"))
         engine = root.file("/var/lib/ashlar/engine")
         os.mkdir(engine)
-        for place in (engine, root.file("/etc/ashlar")):
+        os.mkdir(root.file("/etc/ashlar/conf.d"))
+        for place in (engine, root.file("/etc/ashlar/conf.d")):
             run("mount", "-t", "tmpfs", "tmpfs", place)
             self.addCleanup(run, "umount", place)
             with open(place + "/file", "w") as out:
                 out.write("x")
         said = root.run("dpkg", "--purge", "ashlar-server")
         self.assertIn("were not deleted:\n/var/lib/ashlar/engine\n", said)
-        self.assertIn("were not deleted:\n/etc/ashlar\n", said)
-        self.assertEqual((os.listdir(engine), os.listdir(root.file("/etc/ashlar"))), ([], []))
+        self.assertIn("were not deleted:\n/etc/ashlar/conf.d\n", said)
+        self.assertEqual((os.listdir(engine), os.listdir(root.file("/etc/ashlar/conf.d"))), ([], []))
         self.assertNotIn("ashlar-server", root.run("dpkg-query", "--show"))
+
+    def test_purging_one_package_leaves_the_files_of_the_other(self):
+        of_server = {"conf.d/node.yaml", "nodes/2.yaml", "node.pem", "tls/node.key"}
+        of_operator = {"backup.key", "client-autoscale/client.key"}
+        for purged, kept in ("ashlar-server", {"mirror-orders.env"}), ("ashlar", {"ashlar.yaml", *of_server}):
+            root = Root(self.workspace, purged)
+            root.install(debs(PACKAGES, "ashlar", "ashlar-server"))
+            for name in ("mirror-orders.env", *of_server, *of_operator):
+                root.write("/etc/ashlar/" + name, "x")
+            root.run("chown", "ashlar", "/etc/ashlar/tls/node.key")  # The service does this to the node's certificate files.
+            root.run("dpkg", "--purge", purged)
+            self.assertEqual(set(root.run("find", "/etc/ashlar", "-type", "f", "-printf", "%P ").split()), kept | of_operator, purged)
 
     def test_the_packages_contain_the_manual_and_the_changelog(self):
         root = Root(self.workspace)
@@ -116,13 +129,13 @@ class Installed(Packages):
         """Debian's Thrift library would pull in Qt, which is larger than everything else together."""
         words = ["--no-" + kind for kind in ("recommends", "suggests", "conflicts", "breaks", "replaces", "enhances")]
         found = run("apt-cache", "depends", "--recurse", *words, *needed(debs(PACKAGES, "ashlar", "ashlar-server")))
-        self.assertIn("\nlibzmq5\n", "\n" + found)
+        self.assertIn("\nlibsystemd0\n", "\n" + found)
         self.assertNotRegex(found, "(?m)^lib(qt5|thrift)")
 
-    def test_only_the_package_of_the_rocksdb_engine_depends_on_librocksdb(self):
+    def test_only_the_package_of_the_rocksdb_engine_brings_librocksdb(self):
         engine, = debs(PACKAGES, "ashlar-storage-engine-rocksdb")
         for deb in debs(PACKAGES):
-            self.assertEqual("librocksdb" in field(deb, "Depends"), deb == engine, deb)
+            self.assertEqual("librocksdb" in field(deb, "Depends") or "libashlar-rocksdb" in run("dpkg-deb", "--contents", deb), deb == engine, deb)
             self.assertEqual("storage_engine_rocksdb.so" in run("dpkg-deb", "--contents", deb), deb == engine, deb)
 
     @unittest.skipIf(WANTED == "short", "tools/package --test prepares a root with the library")
@@ -233,11 +246,11 @@ class PackageScript(unittest.TestCase):
         """Runs tools/package itself, with stubs of the build tools that only create the files."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
-        for directory in ("tools", "packaging/rpm", "bin", "build"):
+        for directory in ("tools", "packaging/rpm", "packaging/portable", "bin", "build"):
             os.makedirs(workspace.file(directory))
         shutil.copy(os.path.join(ROOT, "tools", "package"), workspace.file("tools/package"))
         made = {"tools/setup": "", "packaging/layout.py": 'mkdir -p "$1"; echo "$2" >version', "bin/lintian": "", "bin/rpmlint": "",
-                "bin/meson": "echo '{\"version\": \"1.2\"}'", "bin/rpmbuild": "touch build-packages/ashlar-1.2-1.x86_64.rpm",
+                "packaging/portable/target.py": "echo True", "bin/meson": "echo '{\"version\": \"1.2\"}'", "bin/rpmbuild": "touch build-packages/ashlar-1.2-1.x86_64.rpm",
                 "bin/dpkg-buildpackage": "touch ../ashlar_1.2_amd64.deb ../ashlar_1.2_amd64.changes"}
         for name, script in made.items():
             os.chmod(workspace.file(name, "#!/bin/sh\n%s\n" % script), 0o755)
@@ -352,8 +365,7 @@ class Upgrade(Packages):
     long = True
 
     def node(self, number):
-        """Installs one of three nodes on its own loopback address, with the released packages and the setting names of that
-        release."""
+        """Installs one of three nodes on its own loopback address, with the released packages."""
         root = Root(self.workspace, "n%d" % (number + 1), over="released")
         address = "127.0.0.%d" % (number + 1)
         root.write("/etc/ashlar/conf.d/cluster.yaml", """

@@ -16,9 +16,10 @@ import subprocess
 from harness import PATIENCE_S, READY, ROOT, clean_environment, wait_until
 
 PACKAGES = os.path.join(ROOT, "build-packages")
-RELEASED = os.path.join(PACKAGES, "released-bcba4cb4")
-UNITS_SINCE_RELEASE = ("system-ashlard.slice", "ashlar-mirror@.service")
+RELEASED_VERSION = "0.15.0"
+RELEASED = os.path.join(PACKAGES, "released-" + RELEASED_VERSION)
 BASE = os.path.join(PACKAGES, "root")
+NEWER = os.path.join(PACKAGES, "root-debian-13")
 LOWEST = "/" if os.environ.get("ASHLAR_PACKAGES") == "short" else BASE
 CLONE_NEWNS = 0x20000
 
@@ -40,6 +41,11 @@ def debs(directory=PACKAGES, *names):
     return [path for path in found if not names or os.path.basename(path).split("_")[0] in names]
 
 
+def rpms(directory, *names):
+    """Returns the files of these RPM packages, in the same order."""
+    return [glob.glob("%s/%s-[0-9]*.%s.rpm" % (directory, name, os.uname().machine))[0] for name in names]
+
+
 def field(deb, name):
     return run("dpkg-deb", "--field", deb, name).strip()
 
@@ -51,21 +57,21 @@ def needed(packages):
     return sorted(name for name in names if name != "libc6" and not name.startswith("ashlar"))
 
 
-def make_base(packages):
-    """Creates a minimal root with the libraries that the packages need. It is kept for the next run."""
-    made = os.path.join(BASE, "needed")
+def make_base(packages, base=BASE, release=None):
+    """Creates a minimal root of this or another release, with the libraries that the packages need. It is kept for the next run."""
+    made = os.path.join(base, "needed")
     wanted = needed(packages)
     if os.path.exists(made) and open(made).read().split() == wanted:
         return
-    for old in (BASE, *glob.glob(layer("*"))):
+    for old in (base, *glob.glob(layer("*"))):
         shutil.rmtree(old, ignore_errors=True)
     sources = run("apt-get", "indextargets", "--format", "$(CODENAME) $(SITE)").split("\n")
     with open("/etc/os-release") as facts:
         codename = re.search(r"VERSION_CODENAME=(\w+)", facts.read()).group(1)
     mirror = next(line.split()[1] for line in sources if line.startswith(codename + " "))
     components = "main,universe" if "Origin: Ubuntu" in run("apt-get", "indextargets") else "main"
-    run("debootstrap", "--variant=minbase", "--components=" + components, codename, BASE, mirror)
-    add(BASE, wanted)
+    run("debootstrap", "--variant=minbase", "--components=" + components, release or codename, base, mirror)
+    add(base, wanted)
     with open(made, "w") as out:
         out.write(" ".join(wanted))
 
@@ -81,7 +87,7 @@ def plain_environment():
     return clean_environment(DEBIAN_FRONTEND="noninteractive", LC_ALL="C", PATH="/usr/sbin:/usr/bin:/sbin:/bin")
 
 
-def make_layer(name, *packages):
+def make_layer(name, *packages, base=BASE):
     """Creates an overlay with more packages on top of the minimal root, for the tests that ask for it by name."""
     upper = layer(name)
     if os.path.exists(upper):
@@ -89,7 +95,7 @@ def make_layer(name, *packages):
     shutil.rmtree(upper + ".part", ignore_errors=True)
     for directory in (upper + ".part", upper + ".work", upper + ".root"):
         os.makedirs(directory, exist_ok=True)
-    options = "lowerdir=%s,upperdir=%s.part,workdir=%s.work" % (BASE, upper, upper)
+    options = "lowerdir=%s,upperdir=%s.part,workdir=%s.work" % (base, upper, upper)
     run("mount", "-t", "overlay", "overlay", "-o", options, upper + ".root")
     try:
         add(upper + ".root", packages)
@@ -103,38 +109,44 @@ def layer(name):
 
 
 def pack_released():
-    """Packages the programs of release 0.8.0, which tools/released has built, with the current packaging files. The packages have the version
-    0.6.0, because that is the version that those programs report."""
+    """Packages the last release, which tools/released has configured, with that release's own packaging files."""
     if os.path.exists(RELEASED):
         return
-    source = os.path.join(RELEASED + ".part", "source")
-    run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0", os.path.join(ROOT, "build-released-0.8.0"))
-    # Leave out the development packages, because that build has neither the plugin test suites nor the C++ library.
-    with open(source + "/debian/control") as control:
-        stanzas = control.read().split("\n\n")
-    with open(source + "/debian/control", "w") as control:
-        control.write("\n\n".join(text for text in stanzas if "Section: libdevel\n" not in text) + "\n")
-    for path in glob.glob(source + "/debian/*-dev.*"):
-        os.remove(path)
-    for package in ("ashlar", "ashlar-server"):
-        with open(source + "/debian/%s.install" % package, "r+") as files:
-            kept = [line for line in files if os.path.basename(line.strip()) not in UNITS_SINCE_RELEASE]
-            files.seek(0)
-            files.truncate()
-            files.writelines(kept)
+    out, build = RELEASED + ".part", os.path.join(ROOT, "build-released-latest")
+    tree, source = out + "/tree", out + "/ashlar-" + RELEASED_VERSION
+    shutil.rmtree(out, ignore_errors=True)
+    run("meson", "configure", build, "-Drocksdb=disabled")
+    run("ninja", "-C", build, "demo", "packaging/client/libashlar-client.a")
+    shutil.copytree(os.path.join(ROOT, "build-released-sources", "latest"), tree, symlinks=True)
+    for words in ["init"], ["add", "."], ["-c", "user.name=Test", "-c", "user.email=test@example.com", "commit", "--message", "Release"]:
+        run("git", "-C", tree, *words)
+    run(tree + "/packaging/layout.py", source, RELEASED_VERSION, build)
+    # Leave out the packages for plugin authors, because that build has neither the test suites nor the simulator.
     with open(source + "/debian/rules", "a") as rules:
         rules.write("\noverride_dh_missing:\n")
     run("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-check-builddeps", cwd=source,
-        env={**os.environ, "ASHLAR_BUILD": os.path.join(ROOT, "build-released-0.8.0"), "ASHLAR_COMPRESSION": "0"})
-    os.rename(RELEASED + ".part", RELEASED)
+        env={**os.environ, "ASHLAR_BUILD": build, "ASHLAR_COMPRESSION": "0", "DEB_BUILD_OPTIONS": "noautodbgsym",
+             "DH_OPTIONS": "-pashlar -pashlar-server"})
+    with open(source + "/ashlar.spec") as spec, open(out + "/ashlar.spec", "w") as fewer:
+        fewer.write(re.sub(r"%files devel\n.*?\n\n|%debug_package\n", "", spec.read(), flags=re.S))
+    run("sed", "-i", 's, "$root"/usr/libexec/ashlar/[*],,', source + "/packaging/rpm/own_libraries")
+    run("tar", "--create", "--gzip", "--directory", out, "--exclude=debian", "--file", source + ".tar.gz", os.path.basename(source))
+    macros = {"_topdir": out + "/rpm", "_sourcedir": out, "_rpmdir": out, "_build_name_fmt": "%%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm",
+              "ashlar_build": build, "ashlar_triplet": run("gcc", "-dumpmachine").strip(), "_unpackaged_files_terminate_build": "0",
+              "_binary_payload": "w1.gzdio"}
+    run("rpmbuild", "-bb", *(word for macro in macros.items() for word in ("--define", " ".join(macro))), out + "/ashlar.spec")
+    os.rename(out, RELEASED)
 
 
 def main():
     """Prepares the roots in advance, because the tests run where no mirror is reachable."""
     pack_released()
     make_base(debs(PACKAGES, "ashlar", "ashlar-server"))
+    if glob.glob(PACKAGES + "/ashlar-*-linux-*.tar.gz"):
+        make_base(debs(PACKAGES, "ashlar", "ashlar-server"), NEWER, "trixie")
+        make_layer("newer-author", "g++", "meson", *needed(debs(PACKAGES, "ashlar-dev", "libashlar-client-dev")), base=NEWER)
     make_layer("released", *needed(debs(RELEASED)))
-    make_layer("systemd", "systemd", "dbus", *needed(debs(RELEASED)))
+    make_layer("systemd", "systemd", "dbus", "rpm", *needed(debs(RELEASED)))
     make_layer("rocksdb", *needed(debs(PACKAGES, "ashlar-storage-engine-rocksdb")))
     make_layer("curl", "curl")
     make_layer("author", "build-essential", "meson", "debhelper", *needed(debs(PACKAGES, "ashlar-dev")))
@@ -149,8 +161,8 @@ def enter_own_mounts():
 
 
 class Root:
-    def __init__(self, workspace, name="root", over=None):
-        """Creates a root file system. `over` names an additional layer of packages from make_layer()."""
+    def __init__(self, workspace, name="root", over=None, base=LOWEST):
+        """Creates a root file system on top of `base`. `over` names an additional layer of packages from make_layer()."""
         self.name = name
         self.path = workspace.file(name)
         self.process = None
@@ -162,7 +174,7 @@ class Root:
         os.mkdir(changes + "/upper")
         os.mkdir(changes + "/work")
         run("mount", "-t", "overlay", "overlay", "-o", "lowerdir=%s%s,upperdir=%s/upper,workdir=%s/work" % (
-            layer(over) + ":" if over else "", LOWEST, changes, changes), self.path)
+            layer(over) + ":" if over else "", base, changes, changes), self.path)
         run("mount", "-t", "proc", "proc", self.path + "/proc")
         run("mount", "-t", "tmpfs", "tmpfs", self.path + "/dev")
         for name in ("null", "zero", "full", "random", "urandom"):
