@@ -57,8 +57,8 @@ SHARES = {
     "packages": (6, ["packaging", "clients/cpp", "server/main", "tools/package", "tests/process/cases_packages.py"]),
     "lint": (4, ["kernel", "server", "clients", "plugins", "interfaces"]),
 }
-# The results of these checks do not depend on the sources alone, so they are always due, and are not part of CI's rotation.
-ON_REQUEST = {"seeds": 25, "frameworks": 8}
+# These checks take too long for CI's rotation, or their results do not depend on the sources alone. They are always due.
+ON_REQUEST = {"seeds": 25, "frameworks": 8, "arm64": 40}
 
 
 def git(*words: str) -> str:
