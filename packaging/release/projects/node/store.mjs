@@ -1,0 +1,3 @@
+import { connect } from 'ashlar'
+
+await connect().table('playground', { values: 'text', merge: 'latest' }).put('node', 'tea')
