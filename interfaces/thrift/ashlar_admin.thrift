@@ -185,11 +185,16 @@ struct StatusResponse {
   25: optional list<ClientCertificate> clients
   /**
    * True if this node has left the cluster or was replaced. A node that is still handing over its data has not left yet.
-   * Nodes before 0.16.0 send neither this nor the next field.
+   * Nodes before 0.16.0 send neither this nor the next two fields.
    */
   26: optional bool removed
   /** The name of the replicator plugin in use, which may differ from the configured one. */
   27: optional string replicator
+  /**
+   * True if this node was decommissioned and has seen all its partitions reach other nodes. It is false after a restart,
+   * and for a node that was force-removed, whose disk may hold the last copy of some keys.
+   */
+  28: optional bool handed_over
 }
 
 struct ReplicationEntry {

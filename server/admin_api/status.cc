@@ -97,6 +97,7 @@ Result<void> fill_status(const Asking& asking, const thrift::StatusRequest& aske
     status.uptime_s = facts.uptime_s;
     status.state = facts.state;
     status.__set_removed(facts.is_removed);
+    status.__set_handed_over(facts.has_handed_over);
     status.__set_replicator(facts.replicator);
     status.incarnation = static_cast<std::int32_t>(facts.incarnation);
     for (std::size_t i = 0; i < facts.ring->members.size(); ++i) {

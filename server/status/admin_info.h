@@ -104,6 +104,7 @@ struct StatusFacts {
     std::vector<CapacityAdvice> capacity;                     ///< One for each data centre.
     std::optional<std::vector<ClientCertificate>> clients{};  ///< Set only on request.
     bool is_removed = false;                                  ///< This node has left the cluster or was replaced.
+    bool has_handed_over = false;                             ///< See StatusResponse.handed_over.
     std::string replicator{};                                 ///< The name of the replicator in use.
     // The fields below are used only for monitoring.
     std::vector<std::string> refused_tables;  ///< Tables with keys that are unavailable at the default levels.

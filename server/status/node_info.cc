@@ -282,6 +282,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     out.state = state_of(facts);
     out.is_removed =
         out.epoch.value != 0 && state.agreed.member(state.node) == nullptr && !state.agreed.has_lost(state.node);
+    out.has_handed_over = facts.has_handed_over;
     out.replicator = node::replicator_of(state, at.setup.config.section("replicator").text("use"));
     out.nodes = nodes_of(facts, at.node->ring(), state.node, at.clock.now().steady);
     add_ring_machines(state.agreed, out.nodes);

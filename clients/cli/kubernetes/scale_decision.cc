@@ -81,9 +81,9 @@ void ScaleDecision::recall(const std::string& memory) {
 
 void ScaleDecision::update_records(const ScaleFacts& facts, std::int64_t now) {
     const autoscale::Seen& seen = *facts.seen;
-    // A member that goes down may be force-removed, and one that remains after the rebalancing is not leaving.
+    // A member that remains after the rebalancing is not leaving.
     for (const thrift::NodeStanding& node : seen.nodes)
-        if (node.member && (is_down(node) || !seen.moves)) decommissioned_.erase(node.node);
+        if (node.member && !seen.moves) decommissioned_.erase(node.node);
     if (!seen.moves && facts.spare.empty()) decommissioned_.clear();
     std::erase_if(vacated_, [&](int ordinal) { return ordinal < facts.set.replicas; });
 
@@ -109,7 +109,8 @@ std::optional<ScaleStep> ScaleDecision::release_pods(const ScaleFacts& facts, st
         const bool has_gone = status && has_left(*status);
         if (has_gone && has_delivered_hints(*status)) {
             left.push_back(pod);
-            decommissioned_.contains(status->node) ? out.claims.push_back(ordinal) : kept.push_back(pod);
+            const bool is_disposable = status->handed_over && decommissioned_.contains(status->node);
+            is_disposable ? out.claims.push_back(ordinal) : kept.push_back(pod);
         } else if ((!status || is_forming(*status)) && ordinal >= least_ && absent_since_.contains(ordinal) &&
                    now - absent_since_.at(ordinal) >= start_patience_s) {
             absent.push_back(pod);

@@ -47,8 +47,7 @@ public:
 
     ScaleStep next(const ScaleFacts& facts, std::int64_t now);
 
-    /// Records that these nodes are about to be decommissioned. No other node's claim is ever deleted, because a node
-    /// that was force-removed also reports that it has left, but has not handed over its data.
+    /// Records that these nodes are about to be decommissioned. No other node's claim is ever deleted.
     void decommissions(const Nodes& nodes);
     /// Records the pods whose claims are to be deleted once the pods are gone. Until then, a pod may join again.
     void set_vacated(const std::vector<int>& ordinals) { vacated_ = {ordinals.begin(), ordinals.end()}; }

@@ -201,7 +201,8 @@ Facts Node::facts() const {
                  components.block_repair.needs_new_disk(),
                  !components.quarantine.is_active() && !components.is_lost(),
                  components.members.refused(),
-                 components.members.used()};
+                 components.members.used(),
+                 components.leftovers.has_handed_over()};
 }
 
 }  // namespace ashlar::node

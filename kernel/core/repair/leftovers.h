@@ -3,13 +3,15 @@
 // After a rebalancing, the former replicas still have their copies, which are useless and prevent the partition's
 // tombstones from being purged. After each ring change and each start, one pass therefore checks every range that
 // belongs to other nodes, one range at a time. Nothing is dropped while this node holds hints, because their entries
-// lie in those same ranges. Event loop only.
+// lie in those same ranges. A node that was force-removed drops nothing, because it may hold the last copy of some
+// keys. Event loop only.
 #pragma once
 
 #include <utility>
 #include <vector>
 
 #include "ashlar/host.h"
+#include "ledger/agreed.h"
 #include "port/works.h"
 #include "repair/foreign_ranges.h"
 #include "repair/hash_tree/forest.h"
@@ -24,12 +26,15 @@ public:
               const tables::MissedWrites& missed, Log& log)
         : engine_(engine), forest_(forest), works_(works), catalogue_(catalogue), missed_(missed), log_(log) {}
 
-    void pump(const port::Turn& turn);
+    void pump(const port::Turn& turn, const ledger::Agreed& agreed);
+    /// Whether this node is leaving or has left, and has seen since its start that all its partitions have moved.
+    bool has_handed_over() const { return has_handed_over_; }
     Instant due() const { return working_ || (foreign_.empty() && epoch_ == ring_epoch()) ? port::never : look_at_; }
 
 private:
     using Run = ForeignRange;
     Epoch ring_epoch() const { return catalogue_.ring()->epoch; }
+    void note_membership(const ledger::Agreed& agreed);
     std::vector<Run> foreign() const;
     bool holds_hints() const { return !missed_.all_delivered() || !missed_.missed().empty(); }
     void drop(const Run& run);
@@ -45,6 +50,9 @@ private:
     std::vector<Run> foreign_;  ///< The ranges that have yet to be checked. The last is next.
     std::size_t dropped_ = 0;   ///< The ranges dropped since the last log line.
     bool working_ = false;
+    Epoch noted_in_;          ///< The epoch for which the next two fields were computed.
+    bool is_member_ = false;  ///< False from the moment at which this node is force-removed.
+    bool has_handed_over_ = false;
     Instant look_at_{0};
 };
 

@@ -148,6 +148,34 @@ TEST_F(LostMembers, HintsForAForceRemovedOnlyReplicaReachItsSuccessorEvenIfTheRi
     EXPECT_EQ(found, keys);
 }
 
+TEST_F(LostMembers, AForceRemovedNodeKeepsItsDataWhereasADecommissionedOneDropsIt) {
+    build(5, 1);
+    const auto holds_data = [this](std::uint32_t node) {
+        return cluster_->at(node).node->facts().engine.entries_estimate != 0;
+    };
+    for (int key = 0; key < 100; ++key) ASSERT_TRUE(cluster_->put(1, kit::text("key ", key), "value").ok());
+    ASSERT_TRUE(holds_data(4) && holds_data(5));
+    server::RingRequest decommission = plan();
+    decommission.leave = {"node 4"};
+    begin(decommission);
+    finish_rebalancing();
+
+    cluster_->lose({5});
+    server::RingRequest removal = give_up("node 5");
+    removal.allow = {"data-loss"};
+    begin(removal);
+    finish_rebalancing();
+    cluster_->bring_back(5);
+    cluster_->run(seconds(60));
+    ASSERT_EQ(cluster_->at(5).node->ring().members.size(), 3u) << "the node has learned of its removal";
+
+    EXPECT_FALSE(holds_data(4));
+    EXPECT_TRUE(cluster_->at(4).node->facts().has_handed_over);
+    EXPECT_TRUE(holds_data(5));
+    EXPECT_FALSE(cluster_->at(5).node->facts().has_handed_over);
+    EXPECT_FALSE(cluster_->at(1).node->facts().has_handed_over);
+}
+
 TEST_F(LostMembers, ForceRemovingOneOfTwoNodesRequiresAllowNoMajority) {
     build(2);
     ASSERT_TRUE(cluster_->put(1, "key", "value").ok());

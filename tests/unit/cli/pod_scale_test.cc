@@ -208,11 +208,10 @@ TEST_F(PodScaling, KeepsAPodUntilItsOwnNodeConfirmsThatItHasLeftWithoutHints) {
     EXPECT_EQ(next().kind, Kind::none);
 }
 
-TEST_F(PodScaling, KeepsTheClaimOfANodeThatMayHaveBeenForceRemoved) {
+TEST_F(PodScaling, KeepsTheClaimOfANodeThatHasNotHandedOverItsData) {
     begin_to_shrink();
-    nodes()[4].state = "down";
-    EXPECT_EQ(next().kind, Kind::none);
     finish_moving();
+    facts.spare[4].status->handed_over = false;
     EXPECT_EQ(next().claims, (std::vector{5, 3}));
     const ScaleStep of_stranger = ScaleDecision(db, 3, 12).next(facts, 0);
     EXPECT_EQ(of_stranger.replicas, 3);

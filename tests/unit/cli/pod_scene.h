@@ -38,6 +38,7 @@ inline thrift::StatusResponse status_at(const Nodes& nodes, std::size_t index) {
     out.name = nodes.at(index).name;
     out.epoch = nodes.at(index).epoch;
     out.__set_removed(out.epoch != 0 && !nodes.at(index).member);
+    out.__set_handed_over(out.removed);
     return out;
 }
 
