@@ -17,12 +17,14 @@ std::size_t base64_bytes(View bytes) {
 /// Returns the size of the string that append_bytes_member() writes, without its quotes.
 std::size_t string_bytes(View bytes) {
     std::size_t size = bytes.size();
-    for (View rest = bytes;; rest.remove_prefix(1)) {
-        rest.remove_prefix(plain_json_prefix(rest));
-        if (rest.empty()) return size;
-        if (static_cast<unsigned char>(rest[0]) >= 0x80) return base64_bytes(bytes);
-        size += View("\"\\\n\r\t").find(rest[0]) != View::npos ? 1u : 5u;
+    for (std::size_t at = plain_json_prefix(bytes); at < bytes.size(); at += plain_json_prefix(bytes.substr(at))) {
+        if (static_cast<unsigned char>(bytes[at]) >= 0x80) return base64_bytes(bytes);
+        do {
+            const char one = bytes[at++];
+            size += one == '"' || one == '\\' || one == '\n' || one == '\r' || one == '\t' ? 1u : 5u;
+        } while (at < bytes.size() && static_cast<unsigned char>(bytes[at]) < ' ');
     }
+    return size;
 }
 
 std::size_t entry_bytes(const port::ReplyItem& item) {

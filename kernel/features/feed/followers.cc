@@ -11,8 +11,9 @@
 namespace ashlar::feed {
 namespace {
 
-/// The most pages that are built at once, because each is held in memory.
-constexpr std::size_t attempts_most = 16;
+/// Each page that is being built is held in memory, so the number of attempts and the size of their pages together
+/// follow limits.scan_bytes, within these bounds on the number.
+constexpr std::uint64_t attempts_least = 4, attempts_most = 16;
 /// One call begins at most this many reads in a turn, and all calls together use at most a quarter of
 /// limits.requests_in_flight, so that other clients are neither delayed nor rejected.
 constexpr std::size_t reads_at_once_most = 256, in_flight_part = 4;
@@ -25,6 +26,14 @@ constexpr Duration not_ready_pause = milliseconds(50), not_ready_most = seconds(
 constexpr Duration stalled_pause = milliseconds(100);
 /// The smallest lag that is reported to a follower that has not caught up, so that it cannot be rounded to 0.
 constexpr Duration lag_least = milliseconds(1);
+
+std::uint64_t attempts_allowed(const port::Limits& limits) {
+    return std::clamp(limits.scan_bytes / limits.page_bytes, attempts_least, attempts_most);
+}
+
+std::size_t page_bytes(const port::Limits& limits) {
+    return std::clamp<std::uint64_t>(limits.scan_bytes / attempts_least, 1, limits.page_bytes);
+}
 
 std::uint32_t count_unreachable(const std::vector<FetchedLog>& logs) {
     return static_cast<std::uint32_t>(std::ssize(logs) - std::ranges::count_if(logs, &FetchedLog::is_fetched));
@@ -132,7 +141,7 @@ void Followers::advance(const port::Turn& turn, Call& call) {
             [[fallthrough]];
         case Stage::due:
             call.deadline = std::min(now, call.wait_until) + call.timeout;
-            if (attempts_ < attempts_most && queue_.empty()) return begin_attempt(turn, call, *table);
+            if (attempts_ < attempts_allowed(parts_.limits) && queue_.empty()) return begin_attempt(turn, call, *table);
             call.stage = Stage::queued;
             queue_.push_back(call.id);
             return look_at(call.deadline, call);
@@ -145,7 +154,7 @@ void Followers::advance(const port::Turn& turn, Call& call) {
         case Stage::listing:
             call.stage = Stage::reading;
             call.page.emplace(call.fetch, std::exchange(call.listing, std::nullopt), call.position.snapshot_first,
-                              PageBuilder::Bounds{call.limit, parts_.limits.page_bytes, may_extend(call.position)});
+                              PageBuilder::Bounds{call.limit, page_bytes(parts_.limits), may_extend(call.position)});
             [[fallthrough]];
         case Stage::reading:
             return read_keys(turn, call, *table);
@@ -484,7 +493,7 @@ void Followers::pump(const port::Turn& turn) {
     std::vector<std::uint32_t> due;
     for (auto at = timers_.begin(); at != timers_.end() && at->first <= now; ++at) due.push_back(at->second);
     for (const std::uint32_t id : due) move_on(id);
-    while (!queue_.empty() && attempts_ < attempts_most) {
+    while (!queue_.empty() && attempts_ < attempts_allowed(parts_.limits)) {
         const std::uint32_t id = queue_.front();
         queue_.pop_front();
         if (calls_.contains(id)) move_on(id);

@@ -31,6 +31,8 @@ constexpr std::size_t bytes_per_cost = 32 * 1024;
 constexpr Duration buffers_rest = seconds(1);
 /// A connection that exceeds a limit stays open for this long, so that its first call can be answered with the reason.
 constexpr Duration turned_away_patience = seconds(1);
+/// While the memory budget is exhausted, a client that reads nothing for this long loses its connection.
+constexpr Duration stuck_patience = seconds(1);
 /// The size of the length prefix of a frame.
 constexpr std::size_t prefix_bytes = 4;
 
@@ -399,7 +401,9 @@ void Connection::sweep(Instant now, Duration stalled) {
     if (is_.frame_open && !is_.first_taken && now - moments_.frame_began > limits.handshake)
         return close(CloseReason::handshake_timeout);
     if (is_.frame_open && now - moments_.frame_began > limits.frame) return close(CloseReason::frame_timeout);
-    if (is_.writing && now - moments_.stuck_since > limits.frame) return close(CloseReason::reply_timeout);
+    const Duration stuck = is_.writing ? now - moments_.stuck_since : Duration{0};
+    if (stuck > limits.frame) return close(CloseReason::reply_timeout);
+    if (stuck > stuck_patience && listener_.shared().budget.met()) return close(CloseReason::buffers_full);
     if (quiet && !is_.frame_open && now - moments_.active > limits.idle) return close(CloseReason::idle);
     if (quiet && in_.empty() && now - moments_.active > buffers_rest) {
         free_buffer(in_);

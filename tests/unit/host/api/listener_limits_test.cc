@@ -149,6 +149,17 @@ TEST_P(ListenerLimitsTest, APeerThatReadsNoRepliesUsesBoundedMemoryAndIsClosed) 
     }
 }
 
+TEST_P(ListenerLimitsTest, APeerThatReadsNoRepliesIsClosedEarlyWhileTheMemoryBudgetIsExhausted) {
+    serve();
+    Peer stuck = peer();
+    for (int i = 0; i < 2000; ++i) ASSERT_TRUE(stuck.frame("much"));
+    while (on_loop([this] { return budget_.used; }) < 1u << 20) std::this_thread::yield();
+    on_loop([this] { return budget_.limit = 100'000; });
+    while (counted("closed_buffers_full") + counted("closed_reply_timeout") == 0) std::this_thread::yield();
+    EXPECT_EQ(counted("closed_buffers_full"), 1);
+    EXPECT_EQ(peer().ask("served"), "served");
+}
+
 TEST_P(ListenerLimitsTest, ExceedingTheMemoryBudgetRefusesNewConnectionsButKeepsExistingOnes) {
     budget_.limit = 20'000;
     serve();
