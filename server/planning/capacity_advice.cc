@@ -25,6 +25,8 @@ constexpr std::uint32_t full_milli = 850, calm_milli = 500, waits_long_milli = 5
 constexpr std::uint64_t backlog_most_percent = 50;
 /// A size that had to be restored is kept until the traffic has fallen to this percentage.
 constexpr std::uint64_t fallen_traffic_percent = 75;
+/// The wait before a removal is extended to cover a cycle of the traffic that lasts at most this many waits.
+constexpr std::int64_t cycle_most_waits = 4;
 
 std::string time_text(Duration time) {
     const std::int64_t whole = time.us / 1'000'000;
@@ -88,6 +90,9 @@ public:
         time_to_serve_ = rules.machine_time + seconds(static_cast<std::int64_t>(share / bytes_a_second));
         short_for_ = std::max(rules.short_for, Duration{time_to_serve_.us / 10});
         ample_for_ = std::max(rules.ample_for, Duration{time_to_serve_.us * 3});
+        // A peak that returns soon after each removal, such as an hourly job, is cheaper to wait for than to follow.
+        if (history.cycle().us <= rules.ample_for.us * cycle_most_waits)
+            ample_for_ = std::max(ample_for_, Duration{history.cycle().us * 5 / 4});
         // The averages are shorter here, because they make a spike seem longer than it was.
         recent_ = history.last(Duration{short_for_.us * 10 / 3}, Duration{window_.us / 2});
         for (CapacitySample& load : recent_) load = without_hot_keys(load);
@@ -159,8 +164,9 @@ private:
         std::ranges::nth_element(sizes, sizes.begin() + place, std::greater<>());
         const auto [size, at] = sizes[static_cast<std::size_t>(place)];
         out.load = recent_[at];
-        const bool is_overloaded = need_.at_target(out.load) > have_;
-        out.wanted = std::max(is_overloaded ? in_steps(size) : 0, least_);
+        const std::uint32_t needed = need_.at_target(out.load);
+        // The margin alone does not justify another round of racks.
+        out.wanted = std::max(needed > have_ ? std::max(in_steps(needed), size - size % out_.step) : 0, least_);
         out.wanted = std::max(std::min(out.wanted, std::max(2 * have_, in_steps(have_ + 1))), have_ + 1);
         return out;
     }
@@ -309,7 +315,8 @@ private:
         const bool any_waits = std::ranges::any_of(group_.nodes, [](const CapacityNode& node) {
             return node.load_milli >= waits_long_milli && node.busy_milli != 0 && node.busy_milli < calm_milli;
         });
-        if (!any_waits) return false;
+        // Disks that have only just become busy are not yet above their target on average, but more nodes will help.
+        if (!any_waits || history_.last(Duration{0}, Duration{0}).back().median_disk_milli >= calm_milli) return false;
         // The node that reports long waits may be waiting for another replica, so ask the slow log for the cause.
         const std::string cause = group_.slow_cause ? group_.slow_cause() : "";
         return conclude(State::slow,
@@ -327,6 +334,11 @@ private:
     }
 
     bool is_ample() {
+        if (now_.backlog_percent > backlog_most_percent &&
+            std::max(in_steps(need_.after_removal(now_)), least_) < have_)
+            return conclude(State::steady,
+                            kit::text(nodes_text(have_), " are kept, because a node has a compaction backlog of ",
+                                      now_.backlog_percent, "%: ", need_.use(now_)));
         if (enough_for(now_) >= have_) return false;
         for (const CapacityNode& node : group_.nodes) {
             const char* why = node.busy_milli == 0      ? " has not reported its load yet"

@@ -52,6 +52,7 @@ void CapacityHistory::add(const CapacitySample& sample, std::uint32_t have, bool
     minutes_.push_back(last(Duration{0}, minute).back());
     while (sample.at - minutes_.front().at > minutes_kept) minutes_.pop_front();
     if (harmful_ && sample.at - harmful_->sample.at > minutes_kept) harmful_.reset();
+    if (rose_at_ && sample.at - *rose_at_ > minutes_kept) cycle_ = Duration{0};
     learn_about_disks(minutes_.back());
 }
 
@@ -59,6 +60,10 @@ void CapacityHistory::restart(const CapacitySample& sample, std::uint32_t have, 
     if (have != have_ && !samples_.empty()) {
         const CapacitySample latest = last(Duration{0}, minute).back();
         if (have > have_ && has_removal_hurt(latest)) harmful_ = before_;
+        if (have > have_ && (!before_ || before_->have > have_)) {
+            if (rose_at_) cycle_ = sample.at - *rose_at_;
+            rose_at_ = sample.at;
+        }
         before_ = Before{latest, have_};
     }
     have_ = have;

@@ -37,6 +37,9 @@ public:
     /// The same for the latest removal that had to be undone, because the remaining nodes were overloaded by the same
     /// traffic. It is remembered for two days.
     const std::optional<Before>& before_harmful_removal() const { return harmful_; }
+    /// The time between the last two rises of the size that had a removal between them, or 0. It is remembered for two
+    /// days.
+    Duration cycle() const { return cycle_; }
     /// Whether the last change removed nodes, and the load has risen since although the traffic has not.
     bool has_removal_hurt(const CapacitySample& now) const;
     /// Whether each request costs more than `percent` of what it did before the last change.
@@ -63,6 +66,8 @@ private:
     std::deque<CapacitySample> minutes_;  ///< One average per minute.
     std::optional<Before> before_;
     std::optional<Before> harmful_;
+    std::optional<Instant> rose_at_;  ///< When the size last began to rise.
+    Duration cycle_{0};
     ReadRate limit_;
     std::deque<ReadRate> proven_;  ///< Each rate is later and lower than the one before it.
 };

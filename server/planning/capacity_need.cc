@@ -88,7 +88,7 @@ std::string CapacityNeed::describe(const CapacitySample& load, NodeResource reso
         case NodeResource::memory:
             return kit::text("memory ", load.memory_milli / have_ / 10, "% full");
         case NodeResource::space:
-            return kit::text("disks ", fill_milli(load) / 10, "% full");
+            return kit::text("data fills ", fill_milli(load) / 10, "% of its space");
         case NodeResource::requests:
             break;
     }

@@ -246,13 +246,17 @@ void Autoscale::grow(const Seen& seen, const thrift::CapacityAdvice& advice, std
 
 void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, std::vector<Step>& out) {
     if (advice.have <= rules_.least || advice.leave.empty()) return;
+    // Nodes of 0.15.0 and earlier do not set this field, and take idle processors as proof of spare capacity.
+    if (advice.removable.empty())
+        return log_once(out, advice.datacentre,
+                        "removing no node, because the advice comes from a node that does not measure its disk: "
+                        "upgrade all nodes");
     // Remove no node while members are still owed hints, because the hints would have to be moved too.
     if (std::ranges::any_of(seen.nodes, [](const auto& node) { return node.member && node.hints_owed != 0; })) return;
     Step step;
     step.kind = Step::Kind::leave;
     step.datacentre = advice.datacentre;
-    // Nodes of 0.15.0 name only one node to remove.
-    step.nodes = advice.removable.empty() ? std::vector{advice.leave} : advice.removable;
+    step.nodes = advice.removable;
     step.nodes.resize(std::min(step.nodes.size(), static_cast<std::size_t>(advice.have - rules_.least)));
     const std::int32_t enough = std::max(advice.wanted, rules_.least);
     step.sentence =
@@ -405,7 +409,8 @@ std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
             replace_dead(seen, advice, now, out);
         }
         release_unneeded(seen, advice, now);
-        if (advice.state != "short" && advice.state != "blocked") logged_.erase(advice.datacentre);
+        if (advice.state != "short" && advice.state != "blocked" && advice.state != "ample")
+            logged_.erase(advice.datacentre);
         const bool has_plan = std::ranges::any_of(
             out, [](const Step& step) { return step.kind == Step::Kind::join || step.kind == Step::Kind::leave; });
         if (has_plan) break;

@@ -10,7 +10,7 @@ using Group = AdvisedGroup;
 TEST(CapacityAdvice, AdvisesAddingANodeOnceTheLoadHasStayedHigh) {
     Group east(4);
     east.pass(seconds(600));
-    expect(east, State::steady, "4 nodes are enough: 40% busy, disks 10% full");
+    expect(east, State::steady, "4 nodes are enough: 40% busy, data fills 10% of its space");
     east.all_busy(710);
     east.pass(seconds(120));
     EXPECT_EQ(east.advice().state, State::rising) << east.advice().sentence;
@@ -180,7 +180,7 @@ TEST(CapacityAdvice, FullDisksTriggerScalingUpAndPreventScalingDown) {
     const server::CapacityAdvice found = east.advice();
     EXPECT_EQ(found.state, State::lacking) << found.sentence;
     EXPECT_EQ(found.wanted, 5u);
-    EXPECT_NE(found.sentence.find("disks 75% full"), std::string::npos) << found.sentence;
+    EXPECT_NE(found.sentence.find("data fills 75% of its space"), std::string::npos) << found.sentence;
     // These nodes are idle, but none may be removed, because the disks of the other three would be more than 56% full.
     Group west(4, 50 * gigabyte);
     west.all_busy(100);

@@ -102,7 +102,8 @@ TEST(ScarcestResource, DelayedWritesAddNodesAndABacklogPreventsShrinking) {
     AdvisedGroup east = idle_nodes(4);
     east.resources.backlog_percent = 60;
     east.pass(hours(2));
-    expect_size(east, AdviceState::steady, 4);
+    expect(east, AdviceState::steady,
+           "4 nodes are kept, because a node has a compaction backlog of 60%: 5% busy, data fills 1% of its space");
     east.resources.slowdown_percent = 20;
     east.pass(seconds(240));
     expect_size(east, AdviceState::lacking, 8);
@@ -184,6 +185,43 @@ TEST(ScalingRules, ARemovalThatHurtIsUndoneAndNotRepeatedUntilTheTrafficFalls) {
     east.requests = 7000;
     east.pass(hours(1));
     expect_size(east, AdviceState::ample, 6);
+}
+
+TEST(ScalingRules, NodesAreKeptForAPeakThatReturnedSoonAfterTheirRemoval) {
+    AdvisedGroup east = idle_nodes(3);
+    const auto follow_peak = [&east](Duration until_next) {
+        resize(east, 6);
+        east.pass(seconds(2100));
+        expect_size(east, AdviceState::ample, 5);
+        resize(east, 5);
+        east.pass(until_next - seconds(2100));
+    };
+    east.pass(hours(1));
+    follow_peak(hours(24));
+    follow_peak(hours(1));
+    resize(east, 6);
+    east.pass(hours(1));
+    expect_size(east, AdviceState::quiet, 6);
+    east.pass(seconds(1200));
+    expect_size(east, AdviceState::ample, 5);
+}
+
+TEST(ScalingRules, SlowRequestsOnDisksThatHaveJustBecomeBusyAreNoReasonAgainstMoreNodes) {
+    AdvisedGroup east = idle_nodes(3);
+    east.pass(hours(1));
+    east.at(1).load_milli = 900;
+    EXPECT_EQ(east.advice().state, AdviceState::slow);
+    east.read(3000, 1000, 1000);
+    east.pass(seconds(5));
+    EXPECT_NE(east.advice().state, AdviceState::slow) << east.advice().sentence;
+}
+
+TEST(ScalingRules, UnevenRacksAreFilledBeforeAnotherRoundIsAdded) {
+    AdvisedGroup east(5, gigabyte);
+    for (std::size_t i = 0; i < 5; ++i) east.group.nodes[i].rack = "r" + std::to_string(i / 2);
+    east.all_busy(620);
+    east.pass(seconds(600));
+    expect_size(east, AdviceState::lacking, 6);
 }
 
 TEST(ScalingRules, MoreTrafficAfterARemovalIsNotBlamedOnIt) {

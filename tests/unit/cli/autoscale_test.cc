@@ -68,6 +68,7 @@ TEST(Autoscale, RemovesASurplusNodeUnlessMinNodesRequiresIt) {
     East east(4);
     east.set_advice("ample", 4, 3);
     east.seen.advice[0].leave = "east-4";
+    east.seen.advice[0].removable = {"east-4"};
     Autoscale careful({.most = 9, .least = 4});
     EXPECT_TRUE(careful.next(east.seen, 0).empty());
     Autoscale scale({.most = 9});
@@ -77,10 +78,22 @@ TEST(Autoscale, RemovesASurplusNodeUnlessMinNodesRequiresIt) {
     EXPECT_EQ(steps[0].sentence, "east needs only 3 nodes: removing east-4");
 }
 
+TEST(Autoscale, RemovesNoNodeOnTheAdviceOfAReleaseThatIgnoresTheDisks) {
+    East east(4);
+    east.set_advice("ample", 4, 3);
+    east.seen.advice[0].leave = "east-4";
+    Autoscale scale({.most = 9});
+    const std::vector<Step> steps = scale.next(east.seen, 0);
+    ASSERT_EQ(steps.size(), 1u);
+    EXPECT_EQ(steps[0].kind, Kind::none);
+    EXPECT_TRUE(scale.next(east.seen, 15).empty()) << "the reason is logged once";
+}
+
 TEST(Autoscale, RemovesNoNodeWhileHintsArePending) {
     East east(4);
     east.set_advice("ample", 4, 3);
     east.seen.advice[0].leave = "east-4";
+    east.seen.advice[0].removable = {"east-4"};
     east.seen.nodes[1].hints_owed = 7;
     Autoscale scale({.most = 9, .least = 3});
     EXPECT_TRUE(scale.next(east.seen, 0).empty());

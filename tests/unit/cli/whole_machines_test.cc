@@ -92,6 +92,7 @@ TEST(WholeMachines, ARemovedMachineIsReleasedOnceNoneOfItsNodesHoldsHints) {
     Autoscale scale(growing);
     east.set_advice("ample", 4, 3);
     east.advice().leave = "machine:east-4";
+    east.advice().removable = {"machine:east-4"};
     EXPECT_EQ(sentences(east.next(scale, 0)), "east needs only 3 machines: removing east-4\n");
     scale.leaves("east-4");
     east.set_advice("steady", 3, 3);
