@@ -202,6 +202,59 @@ class Files(OneNode):
         self.assertIn(b"2 keys appeared more than once: the last record for each key was kept, replacing 3 earlier records", done.stdout)
         self.assertEqual({key: json.loads(value)["city"] for key, value in there.items()}, {"FR": "Nice", "DE": "Ulm", "IT": "Rome"})
 
+    def exported(self, table):
+        return {entry["key"]: entry for entry in map(json.loads, self.cli("export", "-t", table).stdout.splitlines()) if "key" in entry}
+
+    def dynamodb_export(self, name, *files):
+        """Writes an export with these lists of items as its data files, and returns its directory."""
+        directory = self.workspace.file(name)
+        os.makedirs(directory + "/data")
+        with open(directory + "/manifest-files.json", "w") as manifest:
+            for number, items in enumerate(files):
+                print(json.dumps({"itemCount": len(items), "dataFileS3Key": "AWSDynamoDB/1/data/%d.json.gz" % number}), file=manifest)
+                with open("%s/data/%d.json.gz" % (directory, number), "wb") as out:
+                    out.write(gzip.compress("\n".join(json.dumps({"Item": item}) for item in items).encode()) if items else b"")
+        return directory
+
+    def test_a_dynamodb_export_is_stored_as_plain_json_under_compound_keys(self):
+        soon, digits = int(time.time()) + 9000, "1234567890" * 3 + ".5"
+        nested = {"L": [{"M": {"b": {"B": "/w=="}, "set": {"NS": ["1", "2E+3"]}}}, {"NULL": True}, {"BOOL": False}, {"SS": ["é"]}]}
+        expired = [{"pk": {"S": "old"}, "sk": {"N": str(i)}, "ttl": {"N": "1500000000"}} for i in range(20)]
+        directory = self.dynamodb_export("orders", [{"pk": {"S": "ann"}, "sk": {"N": digits}, "ttl": {"N": str(soon)}}], [], expired,
+                                         [{"pk": {"S": "ann"}, "sk": {"N": "2"}, "x": nested}])
+        self.cli("table", "create", "orders", "--group-by", "/")
+        done = self.cli("import", "--key-field", "pk", "--key-field", "sk", directory, "-t", "orders", "--expires-field", "ttl")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        there = self.exported("orders")
+        self.assertEqual({key: (entry["value"], entry.get("expires_us")) for key, entry in there.items()}, {
+            "ann/" + digits: ('{"pk":"ann","sk":%s,"ttl":%d}' % (digits, soon), soon * 1_000_000),
+            "ann/2": ('{"pk":"ann","sk":2,"x":[{"b":"/w==","set":[1,2E+3]},null,false,["é"]]}', None)})
+
+    def test_a_file_that_would_be_misread_stores_nothing_and_the_message_names_the_cause(self):
+        item = {"pk": {"S": "a/b"}, "sk": {"S": "c"}, "ttl": {"N": str(int(time.time()) + 60)}, "ms": {"N": str(int(time.time() * 1000))}}
+        whole, partial = self.dynamodb_export("whole", [item]), self.dynamodb_export("partial", [item], [item])
+        os.remove(partial + "/data/1.json.gz")
+        quoted = self.workspace.file("quoted.csv", 'id,text\n1,"a, \\"b\\" c"\n2,d\n')
+        change = self.workspace.file("change.json", json.dumps({"Metadata": {}, "Keys": item, "NewImage": item}))
+        self.cli("table", "create", "misread", "--group-by", "/")
+        for words, cause in (([whole], "--key-field"), ([partial, "--key-field", "pk"], "incomplete"), ([quoted], "--escape backslash"),
+                             ([whole, "--key-field", "pk", "--ttl-field", "ttl"], "--expires-field ttl"), ([change, "--key-field", "pk"], "incremental"),
+                             ([whole, "--key-field", "pk", "--expires-field", "ms"], "milliseconds"),
+                             ([whole, "--key-field", "pk", "--key-field", "sk"], "group separator")):
+            with self.subTest(cause):
+                done = self.cli("import", "-t", "misread", *words)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(cause.encode(), done.stdout + done.stderr)
+                self.assertEqual(self.exported("misread"), {})
+
+    def test_a_file_from_cassandra_keeps_every_row_of_a_partition(self):
+        file = self.workspace.file("posts.csv", 'user,at,text\r\nann,1,"a, \\"b\\""\r\nann,2,\\"c:\\\\d\r\nbob,1,\r\n')
+        words = ("import", file, "-t", "posts", "--key-column", "user", "--key-column", "at", "--value-column", "text", "--escape", "backslash")
+        self.assertIn(b"--group-by", self.cli(*words, "--create-table").stderr)
+        self.cli("table", "create", "posts", "--group-by", ":")
+        self.assertEqual(self.cli(*words).returncode, 0)
+        self.assertEqual({key: entry["value"] for key, entry in self.exported("posts").items()}, {"ann:1": 'a, "b"', "ann:2": '"c:\\d', "bob:1": ""})
+
     def test_every_version_in_a_debian_package_index_gets_its_own_key(self):
         index = "".join("Package: tea\nArchitecture: all\nVersion: %s\n\n" % version for version in ("1.0", "1.1", "2:0~rc1"))
         _, there = self.stored("packages", gzip.compress(index.encode()))

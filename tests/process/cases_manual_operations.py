@@ -130,7 +130,7 @@ class Procedures(WithWorkspace):
 class Transcripts(WithWorkspace):
     def test_the_transcripts_of_the_operator_pages_match_a_running_cluster(self):
         with manual.Playground(self.workspace, "--waiting", "1") as terminal:
-            for name, count in ("operations", 1), ("import_export", 6), ("tls", 3):
+            for name, count in ("operations", 1), ("import_export", 15), ("tls", 3):
                 self.assertEqual(terminal.follow(manual.page("docs/%s.md" % name)), count, name)
             scaling = manual.page("docs/scaling.md", "How a change works")
             actions = {"ashlar cluster commit": lambda _: commit(terminal, "ashlar cluster plan --join n4")}

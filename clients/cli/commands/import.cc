@@ -100,12 +100,15 @@ Result<Done> Run::prepare() {
     if (wanted_.batch > 0) batch_max_ = wanted_.batch;
     if (target_.batch_max() > 0) batch_max_ = std::min(batch_max_, target_.batch_max());
     if (auto done = open_acked(); !done) return done;
-    if (auto done = text_->open_reader(target_.entry_bytes_max()); !done) return done;
+    const auto separator =
+        wanted_.more_key_fields.empty() ? Result<std::string>(std::string()) : target_.group_separator();
+    if (!separator) return separator.failure();
+    if (auto done = text_->open_reader(target_.entry_bytes_max(), *separator); !done) return done;
     first_ = text_->reader().next();
     // An export states the expiry or the kind of every value, and usually the table's settings.
     const auto is_exported = [](const Value& one) { return one.never_expires || one.expires_us || !one.kind.empty(); };
-    if (!first_.settings.empty() ||
-        (wanted_.ttl_field.empty() && std::ranges::any_of(first_.record.values, is_exported)))
+    if (!first_.settings.empty() || (wanted_.ttl_field.empty() && wanted_.expires_field.empty() &&
+                                     std::ranges::any_of(first_.record.values, is_exported)))
         habits_.accept_merged_values(target_.merged_bytes_max());
     if (auto done = target_.prepare(first_.settings); !done) return done;
     restorer_.know(target_.merges());
@@ -133,6 +136,9 @@ Result<Done> Run::load_progress() {
                       wanted_.value_column + (wanted_.ttl_field.empty() ? "" : " ttl " + wanted_.ttl_field) +
                       " delimiter " + wanted_.delimiter + " header " + std::to_string(wanted_.header_line) +
                       " encoding " + wanted_.encoding + " prefix " + kit::hex(wanted_.key_prefix);
+    for (const std::string& name : wanted_.more_key_fields) state_.identity += " key " + name;
+    if (!wanted_.expires_field.empty()) state_.identity += " expires " + wanted_.expires_field;
+    if (!wanted_.escape.empty()) state_.identity += " escape " + wanted_.escape;
     state_.place = target_.place();
     const std::string path = wanted_.state_file.empty() ? wanted_.file + ".ashlar-import" : wanted_.state_file;
     auto note = NoteFile::open(path);
@@ -302,8 +308,17 @@ void add_import(Verb& ashlar) {
     Verb& verb = ashlar.verb("import", "Import records from a JSON, CSV or Debian control file");
     auto& asked = verb.does<Import>(run);
     auto& delimiter = verb.keep<std::string>();
-    auto& column = verb.keep<std::string>();
-    verb.option("file", &asked.file, "File to import, optionally compressed with gzip or zstd; - reads standard input")
+    auto& fields = verb.keep<std::vector<std::string>>();
+    auto& columns = verb.keep<std::vector<std::string>>();
+    const auto adding_to = [](std::vector<std::string>& names) {
+        return [&names](const std::string& name) {
+            names.push_back(name);
+            return std::string();
+        };
+    };
+    verb.option("file", &asked.file,
+                "File to import, optionally compressed with gzip or zstd, or the directory of a DynamoDB export; - "
+                "reads standard input")
         .required()
         .offers(Offers::files);
     verb.table(asked.table);
@@ -316,15 +331,24 @@ void add_import(Verb& ashlar) {
     verb.option("--encoding", &asked.encoding,
                 "Character encoding, such as windows-1252, or binary to accept any bytes (default: UTF-8, or UTF-16 if "
                 "detected)");
-    verb.option("--key-field", &asked.key_field,
-                "JSON: use this member as the key and store the whole object as the value");
+    verb.option(
+            "--key-field", adding_to(fields),
+            "JSON: use this member as the key and store the whole object as the value; repeat it for a compound key")
+        .in_order();
     verb.option("--ttl-field", &asked.ttl_field,
                 "JSON: use this member as the TTL in seconds; 0 or less means no expiry");
-    verb.option("--key-column", &column,
-                "CSV: use this column as the key (default: the column named key, or the first column)");
+    verb.option("--expires-field", &asked.expires_field,
+                "Use this member or column as the expiry time, in seconds since 1970; 0 or less means no expiry");
+    verb.option("--key-column", adding_to(columns),
+                "CSV: use this column as the key; repeat it for a compound key (default: the column named key, or the "
+                "first column)")
+        .in_order();
     verb.option("--value-column", &asked.value_column,
                 "CSV: store only this column (default: the column named value, or the whole row as JSON)");
     verb.option("--delimiter", &delimiter, "CSV: field delimiter (default: detected from the first rows)");
+    verb.option("--escape", &asked.escape,
+                "CSV: backslash if a backslash escapes the next character, as in files from Cassandra, or none")
+        .one_of({"backslash", "none"});
     verb.number("--header-line", asked.header_line,
                 "CSV: line number of the header (default: the first line, or the first line after a title)", 1);
     verb.bytes("--key-prefix", asked.key_prefix, "Prefix to add to every key", "key prefix");
@@ -344,7 +368,12 @@ void add_import(Verb& ashlar) {
         .offers(Offers::files);
     verb.option("--strict", &asked.strict, "Exit with code 1 if any record is refused");
     verb.request_options(asked.options, Verb::Requests::write);
-    verb.check([&](const Common&) { return finish_import(asked, delimiter, column); });
+    verb.check([&](const Common&) {
+        if (!fields.empty()) asked.key_field = fields.front();
+        if (const auto& parts = fields.empty() ? columns : fields; !parts.empty())
+            asked.more_key_fields.assign(parts.begin() + 1, parts.end());
+        return finish_import(asked, delimiter, columns.empty() ? "" : columns.front());
+    });
 }
 
 }  // namespace ashlar::cli

@@ -15,7 +15,11 @@ constexpr std::int64_t refused_least = 10, refused_percent = 1;
 /// the file was misread.
 bool has_failed(const Account& account) {
     const std::int64_t refused = Tally::total(account.tally.refused);
-    const bool many = refused >= refused_least && refused * 100 > account.tally.records() * refused_percent;
+    // Other stores keep expired records for a while, so these are no sign of a misread file.
+    std::int64_t odd = refused;
+    for (const auto& [name, reason] : account.tally.refused)
+        if (reason.cause == "already_expired" && !account.wanted.expires_field.empty()) odd -= reason.count;
+    const bool many = odd >= refused_least && odd * 100 > account.tally.records() * refused_percent;
     return !account.tally.failed.empty() ||
            (refused > 0 && (account.tally.stored == 0 || many || account.wanted.strict));
 }
@@ -67,7 +71,8 @@ void print_text(const Account& account, const Progress& progress, Output& out) {
                                                (account.seen.repeated() == 1 ? " key" : " keys") +
                                                " appeared more than once") +
                  ": the last record for each key was kept, replacing " + grouped(account.seen.repeats()) + " earlier " +
-                 (account.seen.repeats() == 1 ? "record" : "records"));
+                 (account.seen.repeats() == 1 ? "record" : "records") +
+                 ". If a key has several parts, repeat --key-column or --key-field");
     }
     if (account.as_text > 0) {
         out.line(grouped(account.as_text) + " CRDT values were stored as plain text, because table " +

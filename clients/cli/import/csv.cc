@@ -32,6 +32,15 @@ std::optional<std::string> find_column(const std::vector<std::string>& names, st
     return std::nullopt;
 }
 
+/// Whether the text has a backslash and a quote in the middle of a field, which a file that doubles its quotes would
+/// hardly have.
+bool has_escaped_quote(std::string_view text, char delimiter) {
+    const std::string ends{delimiter, '"', '\r', '\n'};
+    for (std::size_t at = text.find("\\\""); at != std::string_view::npos; at = text.find("\\\"", at + 2))
+        if (at + 2 < text.size() && ends.find(text[at + 2]) == std::string::npos) return true;
+    return false;
+}
+
 std::string trimmed(const std::string& name) {
     const auto first = name.find_first_not_of(' ');
     return first == std::string::npos ? "" : name.substr(first, name.find_last_not_of(' ') - first + 1);
@@ -44,7 +53,7 @@ CsvRows::Cut CsvRows::take_row(CsvRow& row, Found& refusal) {
     Line line;
     while (lines_.next(line)) {
         refusal.line = line.number;
-        row = CsvRow(columns_.delimiter, blanks_between_);
+        row = CsvRow(columns_.delimiter, blanks_between_, columns_.has_escapes.value_or(false));
         row.consume_line(line.text);
         std::string more;  // lines behind the first
         std::size_t size = line.text.size();
@@ -82,6 +91,9 @@ std::optional<std::string> CsvRows::find_header() {
     const std::string_view sample = lines_.ahead(sample_bytes);
     CsvLayout layout = csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0);
     if (!layout.flaw.empty()) return layout.flaw;
+    if (!columns_.has_escapes && has_escaped_quote(sample, layout.delimiter))
+        return "quotes seem to be escaped with backslashes, as Cassandra writes them: confirm that with --escape "
+               "backslash, or keep the backslashes with --escape none";
     columns_.delimiter = layout.delimiter;
     blanks_between_ = layout.blanks_between;
     if (columns_.header_line == 0) lines_.take(layout.header_at);
@@ -114,7 +126,19 @@ std::optional<std::string> CsvRows::take_names(const std::vector<std::string>& n
     for (const auto& name : names_) known += (&name == names_.data() ? "" : ", ") + escape(name);
     std::optional<std::size_t> key;
     if (auto flaw = find_column(names_, columns_.key.empty() ? "key" : columns_.key, key)) return flaw;
-    if (!key && !columns_.key.empty()) return "the CSV file has no column " + escape(columns_.key) + known;
+    if (!key && !columns_.key.empty())
+        return "the CSV file has no column " + escape(columns_.key) + known +
+               (columns_.key.find(',') == std::string::npos ? "" : " (repeat --key-column for each part of a key)");
+    for (const std::string& name : columns_.more.keys) {
+        std::optional<std::size_t> at;
+        if (auto flaw = find_column(names_, name, at)) return flaw;
+        if (!at) return "the CSV file has no column " + escape(name) + known;
+        more_keys_at_.push_back(*at);
+    }
+    if (!columns_.more.expires.empty()) {
+        if (auto flaw = find_column(names_, columns_.more.expires, expires_at_)) return flaw;
+        if (!expires_at_) return "the CSV file has no column " + escape(columns_.more.expires) + known;
+    }
     key_at_ = key.value_or(0);
     key_chosen_ = key.has_value();
     const bool said = key_chosen_ || columns_.header_line > 0 || !columns_.value.empty();
@@ -146,7 +170,8 @@ std::string CsvRows::remark() const {
     if (!value_at_ || !columns_.value.empty()) return out;
     std::string others;
     for (std::size_t i = 0; i < names_.size(); ++i)
-        if (i != key_at_ && i != *value_at_) others += (others.empty() ? "" : ", ") + escape(names_[i]);
+        if (i != key_at_ && i != *value_at_ && i != expires_at_ && std::ranges::count(more_keys_at_, i) == 0)
+            others += (others.empty() ? "" : ", ") + escape(names_[i]);
     if (!others.empty())
         out +=
             (out.empty() ? "" : "; ") + std::string("columns other than the key and value were not stored: ") + others;
@@ -173,18 +198,22 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     Found out;
     out.kind = Found::Kind::record;
     out.record.key = fields[key_at_];
-    if (value_at_) {
-        out.record.values.push_back({fields[*value_at_], {}, false, {}});
-        return out;
+    if (!more_keys_at_.empty()) {
+        std::vector<std::string> parts{fields[key_at_]};
+        for (const std::size_t at : more_keys_at_) parts.push_back(fields[at]);
+        if (const auto why = join_key(parts, columns_.more.separator, out.record.key))
+            return refuse(why->reason, why->detail);
     }
     boost::json::object object;
-    for (std::size_t i = 0; i < names_.size(); ++i) {
+    for (std::size_t i = 0; !value_at_ && i < names_.size(); ++i) {
         if (!is_utf8(names_[i]) || !is_utf8(fields[i]))
             return refuse(
                 "row that is not UTF-8 and cannot be stored as JSON (use --value-column to store one column)");
         object[names_[i]] = fields[i];
     }
-    out.record.values.push_back({boost::json::serialize(object), {}, false, {}});
+    out.record.values.push_back({value_at_ ? fields[*value_at_] : boost::json::serialize(object), {}, false, {}});
+    if (const auto why = set_expiry(expires_at_ ? fields[*expires_at_] : "", out.record))
+        return refuse(why->reason, why->detail);
     return out;
 }
 

@@ -10,6 +10,7 @@
 
 #include "import/csv_row.h"
 #include "import/lines.h"
+#include "import/more_fields.h"
 #include "import/record.h"
 
 namespace ashlar::cli::import {
@@ -19,6 +20,8 @@ struct CsvColumns {
     char delimiter = 0;             ///< 0: seen from the file
     std::uint64_t header_line = 0;  ///< 0: seen from the file
     bool any_bytes = false;         ///< fields need not be UTF-8
+    std::optional<bool> has_escapes = {};  ///< Whether a backslash escapes the next character, if the user has said so.
+    MoreFields more = {};
 };
 
 class CsvRows : public Reader {
@@ -42,7 +45,8 @@ private:
     std::vector<std::string> names_;
     std::uint64_t header_line_ = 0;
     std::size_t key_at_ = 0;
-    std::optional<std::size_t> value_at_;
+    std::vector<std::size_t> more_keys_at_;
+    std::optional<std::size_t> value_at_, expires_at_;
     bool blanks_between_ = false;
     bool key_chosen_ = false;  ///< by the user, or by its name
 };

@@ -8,7 +8,15 @@ void CsvRow::consume_line(std::string_view line) {
     std::string_view content = line;
     if (content.ends_with('\n')) content.remove_suffix(1);
     if (content.ends_with('\r')) content.remove_suffix(1);
-    consume_content(content);
+    std::string_view rest = content;
+    for (std::size_t at = 0; has_escapes_ && !rest.empty() && (at = rest.find('\\')) < rest.size() - 1;
+         rest.remove_prefix(at + 2)) {
+        consume_content(rest.substr(0, at));
+        if (at_ == At::closed) at_ = At::broken;
+        if (at_ == At::begin) at_ = At::plain;
+        fields_.back() += rest[at + 1];
+    }
+    consume_content(rest);
     if (open()) fields_.back() += line.substr(content.size());
 }
 

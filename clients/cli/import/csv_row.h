@@ -10,9 +10,10 @@ namespace ashlar::cli::import {
 
 class CsvRow {
 public:
-    /// With `blanks_between`, spaces after a delimiter are skipped.
-    explicit CsvRow(char delimiter, bool blanks_between = false)
-        : delimiter_(delimiter), blanks_between_(blanks_between) {}
+    /// With `blanks_between`, spaces after a delimiter are skipped. With `has_escapes`, a backslash makes the next
+    /// character an ordinary one.
+    explicit CsvRow(char delimiter, bool blanks_between = false, bool has_escapes = false)
+        : delimiter_(delimiter), blanks_between_(blanks_between), has_escapes_(has_escapes) {}
 
     /// Parses the next line, including its line break. Call this again while the row is open().
     void consume_line(std::string_view line);
@@ -29,6 +30,7 @@ private:
 
     char delimiter_;
     bool blanks_between_;
+    bool has_escapes_;
     At at_ = At::begin;
     std::vector<std::string> fields_{1};
 };

@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include "common/signals.h"
+#include "import/dynamodb.h"
+#include "import/unpack.h"
 
 namespace ashlar::cli::import {
 namespace {
@@ -61,7 +63,13 @@ Result<std::unique_ptr<Input>> Input::open(const std::string& file) {
     std::unique_ptr<Input> out(new Input(descriptor, standard ? "standard input" : file));
     struct stat facts {};
     if (::fstat(descriptor, &facts) != 0) return cannot("inspect", out->file_);
-    if (S_ISDIR(facts.st_mode)) return failed(file + " is a directory");
+    if (S_ISDIR(facts.st_mode)) {
+        auto parts = dynamodb_files(file);
+        if (!parts) return parts.failure();
+        out->parts_ = std::move(*parts);
+        out->regular_ = true;
+        return out;
+    }
     out->regular_ = S_ISREG(facts.st_mode) && !standard;
     out->size_ = S_ISREG(facts.st_mode) ? static_cast<std::uint64_t>(facts.st_size) : 0;
     out->changed_ns_ = facts.st_mtim.tv_sec * 1'000'000'000 + facts.st_mtim.tv_nsec;
@@ -72,7 +80,25 @@ Input::~Input() {
     ::close(descriptor_);
 }
 
+ByteSource Input::source_of_parts() const {
+    return [parts = parts_, next = std::size_t{0}, part = std::shared_ptr<Input>(), text = ByteSource()](
+               char* into, std::size_t size) mutable -> std::ptrdiff_t {
+        if (!text) {
+            if (next == parts.size()) return 0;
+            auto opened = open(parts[next++]);
+            if (!opened) return -1;
+            part = std::move(*opened);
+            text = unpacked(part->source()).source;
+        }
+        if (const std::ptrdiff_t got = text(into, size); got != 0) return got;
+        text = nullptr;
+        *into = '\n';
+        return 1;
+    };
+}
+
 ByteSource Input::source() const {
+    if (is_export()) return source_of_parts();
     return [descriptor = descriptor_](char* into, std::size_t size) -> std::ptrdiff_t {
         if (wait_readable(descriptor)) return ::read(descriptor, into, size);
         errno = ECANCELED;
@@ -86,6 +112,14 @@ bool Input::is_ready(std::chrono::milliseconds within) const {
 }
 
 Result<std::string> Input::identity() const {
+    std::string of_parts;
+    for (const std::string& name : parts_) {
+        const auto part = open(name);
+        const auto one = part ? (*part)->identity() : Result<std::string>(part.failure());
+        if (!one) return one.failure();
+        of_parts += *one;
+    }
+    if (is_export()) return "export " + std::to_string(fnv(of_parts));
     std::string head(head_bytes, '\0');
     ssize_t got = ::pread(descriptor_, head.data(), head.size(), 0);
     if (got < 0) return cannot("read", file_);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "import/lines.h"
 #include "import/options.h"
@@ -18,7 +19,7 @@ std::string format_of(std::string_view head);
 
 class Input {
 public:
-    /// "-" is standard input.
+    /// "-" is standard input. A directory must be a DynamoDB export, whose files are read as one decompressed text.
     static Result<std::unique_ptr<Input>> open(const std::string& file);
     ~Input();
     Input(const Input&) = delete;
@@ -29,6 +30,7 @@ public:
     /// More comes within this time, or the end.
     bool is_ready(std::chrono::milliseconds within) const;
     bool regular() const { return regular_; }
+    bool is_export() const { return !parts_.empty(); }
     std::uint64_t size() const { return size_; }
     /// Path, size, time of change and a hash of the first bytes.
     Result<std::string> identity() const;
@@ -36,7 +38,10 @@ public:
 private:
     Input(int descriptor, std::string file) : descriptor_(descriptor), file_(std::move(file)) {}
 
+    ByteSource source_of_parts() const;
+
     int descriptor_;
+    std::vector<std::string> parts_;  ///< The data files of an export.
     std::string file_;
     bool regular_ = false;
     std::uint64_t size_ = 0;

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 
 #include "import/batch.h"
+#include "import/dynamodb.h"
 #include "import/field_names.h"
 #include "import/json_scan.h"
 #include "output/byte_text.h"
@@ -141,14 +142,21 @@ Found exported(const json::object& object, std::string_view spelled) {
     return out;
 }
 
-Found whole(const json::object& object, const std::string& key_field, std::string_view spelled) {
-    const json::value* key = object.if_contains(key_field);
-    if (key == nullptr) return refuse("no member named " + key_field, names_of(object));
+/// With `has_exact_numbers`, any number can be part of the key, because its spelling identifies it.
+Found whole(const json::object& object, const std::vector<std::string>& key_fields, const std::string& separator,
+            std::string_view spelled, bool has_exact_numbers) {
+    std::vector<std::string> parts;
+    for (const std::string& name : key_fields) {
+        const json::value* key = object.if_contains(name);
+        if (key == nullptr) return refuse("no member named " + name, names_of(object));
+        Refusal why;
+        auto bytes = has_exact_numbers && key->is_number() ? bytes_of(object, spelled, name, why)
+                                                           : key_of(*key, spelled, name, why);
+        if (!bytes) return refuse(why.reason);
+        parts.push_back(std::move(*bytes));
+    }
     Found out;
-    Refusal why;
-    auto bytes = key_of(*key, spelled, key_field, why);
-    if (!bytes) return refuse(why.reason);
-    out.record.key = std::move(*bytes);
+    if (const auto why = join_key(parts, separator, out.record.key)) return refuse(why->reason, why->detail);
     out.record.values.push_back({on_one_line(spelled), {}, false, {}});
     // Note that a member named "ttl" is stored as ordinary data and does not set an expiry.
     if (object.contains("ttl")) out.unused.emplace_back("ttl");
@@ -163,6 +171,12 @@ Found with_ttl(Found found, const json::object& object, const std::string& ttl_f
     std::erase(found.unused, ttl_field);
     if (!ttl->is_int64() || ttl->get_int64() > most)
         return refuse("member " + ttl_field + " is not a valid number of seconds", json::serialize(*ttl));
+    // A TTL of 100 years or the largest 32-bit number is a common way to say "never".
+    constexpr std::int64_t time_least = 1'000'000'000, time_most = INT32_MAX - 1;
+    if (ttl->get_int64() >= time_least && ttl->get_int64() <= time_most)
+        return refuse("member " + ttl_field +
+                          " looks like a time in seconds since 1970, not a TTL: use --expires-field " + ttl_field,
+                      json::serialize(*ttl));
     for (Value& value : found.record.values) {
         value.never_expires = ttl->get_int64() <= 0;
         if (!value.never_expires) value.expires_us = now_us() + ttl->get_int64() * 1'000'000;
@@ -170,23 +184,57 @@ Found with_ttl(Found found, const json::object& object, const std::string& ttl_f
     return found;
 }
 
+Found with_expiry(Found found, const json::object& object, std::string_view spelled, const std::string& field) {
+    if (field.empty() || found.kind != Found::Kind::record) return found;
+    const json::value* time = object.if_contains(field);
+    if (time == nullptr || time->is_null()) return found;
+    std::erase(found.unused, field);
+    Refusal unused;
+    const auto why = set_expiry(*bytes_of(object, spelled, field, unused), found.record);
+    return why ? refuse(why->reason, why->detail) : found;
+}
+
+Found record_of_object(const json::object& object, std::string_view text, std::vector<std::string> key_names,
+                       std::string ttl_name, const MoreFields& more, bool is_dynamodb) {
+    std::string expires_name = more.expires;
+    key_names.insert(key_names.end(), more.keys.begin(), more.keys.end());
+    for (std::string& name : key_names)
+        if (auto refused = respell(object, name)) return std::move(*refused);
+    for (std::string* name : {&ttl_name, &expires_name})
+        if (auto refused = respell(object, *name)) return std::move(*refused);
+    Found out = key_names.front().empty() ? exported(object, text)
+                                          : whole(object, key_names, more.separator, text, is_dynamodb);
+    if (out.kind == Found::Kind::refused)
+        if (const auto why = other_dynamodb_output(object)) return refuse(why->reason);
+    out.has_ttl =
+        (!ttl_name.empty() && object.contains(ttl_name)) || (!expires_name.empty() && object.contains(expires_name));
+    return with_expiry(with_ttl(std::move(out), object, ttl_name), object, text, expires_name);
+}
+
 }  // namespace
 
-Found record_of(std::string_view text, const std::string& key_field, const std::string& ttl_field) {
+Found record_of(std::string_view text, const std::string& key_field, const std::string& ttl_field,
+                const MoreFields& more) {
     boost::system::error_code error;
-    // Boost.JSON limits nesting to 32 levels, so hostile input causes an error instead of a stack overflow.
-    const json::value value = json::parse(text, error);
+    // The limit turns hostile input into an error instead of a stack overflow. DynamoDB allows 32 levels, each of which
+    // takes two in its export.
+    json::parse_options options;
+    options.max_depth = 72;
+    const json::value value = json::parse(text, error, {}, options);
     if (error && !is_utf8(text))
         return refuse("not UTF-8: specify the file's encoding, for example --encoding windows-1252");
     if (error) return refuse("not valid JSON", error.message());
     if (!value.is_object()) return refuse("not a JSON object");
-    const json::object& object = value.get_object();
-    std::string key_name = key_field, ttl_name = ttl_field;
-    for (std::string* name : {&key_name, &ttl_name})
-        if (auto refused = respell(object, *name)) return std::move(*refused);
-    Found out = key_name.empty() ? exported(object, text) : whole(object, key_name, text);
-    out.has_ttl = !ttl_name.empty() && object.contains(ttl_name);
-    return with_ttl(std::move(out), object, ttl_name);
+    const json::object* item = dynamodb_item(value.get_object());
+    if (item == nullptr) return record_of_object(value.get_object(), text, {key_field}, ttl_field, more, false);
+    if (key_field.empty())
+        return refuse("a DynamoDB item: name its partition key with --key-field, and any sort key with a second one",
+                      names_of(*item));
+    std::string plain;
+    if (!append_plain_item(*item, plain)) return refuse("a DynamoDB item with a malformed attribute");
+    const json::value converted = json::parse(plain, error, {}, options);
+    if (error) return refuse("a DynamoDB item with a malformed attribute", error.message());
+    return record_of_object(converted.get_object(), plain, {key_field}, ttl_field, more, true);
 }
 
 }  // namespace ashlar::cli::import

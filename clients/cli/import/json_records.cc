@@ -57,7 +57,7 @@ void JsonRecords::skip_line_end() {
 }
 
 Found JsonRecords::record_in(std::string_view text) {
-    Found out = record_of(text, key_field_, ttl_field_);
+    Found out = record_of(text, key_field_, ttl_field_, more_);
     met_record_ = met_record_ || out.kind == Found::Kind::record;
     met_ttl_ = met_ttl_ || out.has_ttl;
     for (const std::string& name : out.unused)
@@ -71,9 +71,13 @@ std::string JsonRecords::remark() const {
     for (const std::string& name : unused_)
         if (name != "ttl") others += (others.empty() ? "" : ", ") + escape(name);
     if (unused_.contains("ttl"))
-        out = "the member ttl was ignored: use --ttl-field ttl to apply it as the TTL in seconds";
+        out =
+            "the member ttl was ignored: use --ttl-field ttl to apply it as the TTL in seconds, or --expires-field ttl "
+            "as seconds since 1970";
     if (!ttl_field_.empty() && met_record_ && !met_ttl_)
         out = "no object has the member " + escape(ttl_field_) + ", so --ttl-field had no effect";
+    if (!more_.expires.empty() && met_record_ && !met_ttl_)
+        out = "no object has the member " + escape(more_.expires) + ", so --expires-field had no effect";
     if (!others.empty())
         out += (out.empty() ? "" : "; ") + std::string("members other than the key and value were not stored: ") +
                others + " (use --key-field key to store whole objects)";

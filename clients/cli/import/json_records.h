@@ -8,6 +8,7 @@
 #include <string>
 
 #include "import/lines.h"
+#include "import/more_fields.h"
 #include "import/record.h"
 
 namespace ashlar::cli::import {
@@ -15,8 +16,8 @@ namespace ashlar::cli::import {
 class JsonRecords : public Reader {
 public:
     /// An empty `key_field` selects the export format.
-    JsonRecords(Lines& lines, std::string key_field, std::string ttl_field = {})
-        : lines_(lines), key_field_(std::move(key_field)), ttl_field_(std::move(ttl_field)) {}
+    JsonRecords(Lines& lines, std::string key_field, std::string ttl_field = {}, MoreFields more = {})
+        : lines_(lines), key_field_(std::move(key_field)), ttl_field_(std::move(ttl_field)), more_(std::move(more)) {}
     Found next() override;
     std::string remark() const override;
 
@@ -32,6 +33,7 @@ private:
 
     Lines& lines_;
     std::string key_field_, ttl_field_;
+    MoreFields more_;
     std::set<std::string> unused_;  ///< The names of ignored members, possibly truncated.
     std::size_t indent_ = 0;        ///< The column at which the next value begins.
     bool begun_ = false, in_array_ = false;

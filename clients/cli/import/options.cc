@@ -11,6 +11,8 @@ std::optional<Failure> finish_import(Import& import, const std::string& delimite
     if (!import.format.empty() && import.format != "json" && import.format != "csv" && import.format != "control") {
         return misused("--format " + import.format + " is not one of json, csv, control");
     }
+    if (!import.ttl_field.empty() && !import.expires_field.empty())
+        return misused("--ttl-field and --expires-field cannot be used together");
     if (delimiter.size() > 1 && delimiter != "\\t") return misused("--delimiter must be one byte, or \\t");
     if (import.file.ends_with(".tsv")) import.delimiter = '\t';
     if (!delimiter.empty()) import.delimiter = delimiter == "\\t" ? '\t' : delimiter[0];

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "ashlar_types.h"
 #include "common/result.h"
@@ -14,7 +15,10 @@ struct Import {
     std::string table, file;  ///< The file "-" is standard input.
     std::string format;       ///< json, csv or control. If empty, it is detected from the file's name or content.
     std::string key_field;    ///< The value of --key-field or --key-column.
+    std::vector<std::string> more_key_fields;  ///< The values of their repetitions.
     std::string ttl_field;    ///< Only for JSON.
+    std::string expires_field;
+    std::string escape;  ///< Only for CSV: backslash, none, or empty if the user has not said.
     std::string value_column, key_prefix, state_file, acked_file;
     std::string encoding;                ///< If empty, it is detected, with UTF-8 as the default.
     char delimiter = 0;                  ///< If 0, it is detected.

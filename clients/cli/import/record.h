@@ -45,7 +45,7 @@ struct Found {
     Refusal refusal;
     std::string settings;                  ///< a JSON object, in the first line of an export; else empty
     std::vector<std::string> unused = {};  ///< names of what it also has, and what is not stored
-    bool has_ttl = false;                  ///< it has the member that --ttl-field names
+    bool has_ttl = false;                  ///< it has the member that --ttl-field or --expires-field names
     std::uint64_t line = 0;                ///< where it begins, counted from 1
     std::uint64_t end_offset = 0;          ///< of the byte behind it
 };

@@ -34,6 +34,7 @@ Result<std::unique_ptr<SourceText>> SourceText::open(const Import& wanted) {
     out->size_ = bytes.packed || text.converted ? 0 : out->input_->size();
     out->text_ = std::move(text.source);
     out->format_ = wanted.format.empty() ? guess_format(wanted.file) : wanted.format;
+    if (out->input_->is_export()) out->format_ = "json";
     if (out->format_.empty()) out->format_ = format_of(look_at(out->text_, format_bytes));
     if (out->format_.empty()) {
         return misused("cannot detect the format of " + wanted.file +
@@ -84,7 +85,7 @@ Result<Done> SourceText::check_encoding() {
                   "binary to accept any bytes");
 }
 
-Result<Done> SourceText::open_reader(std::size_t entry_bytes_max) {
+Result<Done> SourceText::open_reader(std::size_t entry_bytes_max, const std::string& separator) {
     const std::size_t bound =
         wanted_.record_bytes_max > 0 ? wanted_.record_bytes_max : record_bytes_least + bytes_spelled * entry_bytes_max;
     if (!wanted_.ttl_field.empty() && format_ != "json")
@@ -92,13 +93,18 @@ Result<Done> SourceText::open_reader(std::size_t entry_bytes_max) {
                        ": use --ttl to set one TTL for all records");
     if (!wanted_.value_column.empty() && wanted_.value_column != "value" && format_ != "csv")
         return misused("--value-column applies only to CSV, but " + wanted_.file + " is being read as " + format_);
+    if (!wanted_.expires_field.empty() && format_ == "control")
+        return misused("--expires-field applies only to JSON and CSV, but " + wanted_.file + " is being read as " +
+                       format_);
+    const MoreFields more{wanted_.more_key_fields, separator, wanted_.expires_field};
+    const auto has_escapes = wanted_.escape.empty() ? std::nullopt : std::optional(wanted_.escape == "backslash");
     lines_ = std::make_unique<Lines>(std::move(text_), bound);
-    if (format_ == "json") reader_ = std::make_unique<JsonRecords>(*lines_, wanted_.key_field, wanted_.ttl_field);
+    if (format_ == "json") reader_ = std::make_unique<JsonRecords>(*lines_, wanted_.key_field, wanted_.ttl_field, more);
     if (format_ == "control") reader_ = std::make_unique<ControlParagraphs>(*lines_);
     if (format_ != "csv") return Done{};
-    auto rows =
-        std::make_unique<CsvRows>(*lines_, CsvColumns{wanted_.key_field, wanted_.value_column, wanted_.delimiter,
-                                                      wanted_.header_line, wanted_.encoding == any_bytes});
+    auto rows = std::make_unique<CsvRows>(
+        *lines_, CsvColumns{wanted_.key_field, wanted_.value_column, wanted_.delimiter, wanted_.header_line,
+                            wanted_.encoding == any_bytes, has_escapes, more});
     const auto flaw = rows->open();
     if (flaw) return failed(wanted_.file + ": " + (lines_->trouble().empty() ? *flaw : lines_->trouble()));
     reader_ = std::move(rows);

@@ -20,8 +20,8 @@ public:
     const Input& input() const { return *input_; }
     /// The size of the decoded text, or 0 if that is unknown.
     std::uint64_t size() const { return size_; }
-    /// Call this once, before reader() and lines().
-    Result<Done> open_reader(std::size_t entry_bytes_max);
+    /// Call this once, before reader() and lines(). `separator` joins the parts of a compound key.
+    Result<Done> open_reader(std::size_t entry_bytes_max, const std::string& separator);
     Reader& reader() { return *reader_; }
     Lines& lines() { return *lines_; }
 

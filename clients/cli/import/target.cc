@@ -1,5 +1,7 @@
 #include "import/target.h"
 
+#include <algorithm>
+
 #include "connection/session.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
@@ -93,6 +95,16 @@ Result<Done> Target::wait_until_served() {
         session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::exists, request, retrying(is_missing));
     if (answer || answer.failure().error_code != client::api.ERROR_NOT_FOUND) return Done{};
     return answer.failure();
+}
+
+Result<std::string> Target::group_separator() {
+    auto ring = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
+    if (!ring) return ring.failure();
+    const auto table = std::ranges::find(ring->tables, wanted_.table, &thrift::RingTable::name);
+    if (table != ring->tables.end() && !table->group_by.empty()) return table->group_by;
+    return misused(
+        "a compound key needs an existing table with key groups, whose separator joins the parts: ashlar table create "
+        "NAME --group-by /");
 }
 
 std::optional<bool> Target::merges() const {

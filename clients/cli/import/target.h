@@ -25,6 +25,8 @@ public:
     std::size_t batch_max() const { return static_cast<std::size_t>(std::max(0, hello_.batch_max)); }
     /// Whether the table is a CRDT table. Returns nothing if its settings are unknown.
     std::optional<bool> merges() const;
+    /// Returns the separator of the table's key groups. Fails if it has none.
+    Result<std::string> group_separator();
     const TableFacts& facts() const { return facts_; }
     const Place& place() const { return place_; }
     /// Whether the key exists. Also returns true if the node does not answer.

@@ -133,7 +133,7 @@ TEST(ImportInput, AnotherFileIsAnotherIdentity) {
     ASSERT_TRUE(second);
     EXPECT_NE(*first, *second);
     EXPECT_FALSE(Input::open(folder / "missing"));
-    EXPECT_FALSE(Input::open("/tmp"));
+    EXPECT_FALSE(Input::open(folder / "."));
 }
 
 TEST(ImportTally, ReasonsAreBounded) {

@@ -23,7 +23,7 @@ Texts records(const std::string& file, Import wanted = {}) {
     wanted.file = file;
     auto text = SourceText::open(wanted);
     if (!text) return {"?" + text.failure().sentence};
-    if (auto opened = (*text)->open_reader(10'000); !opened) return {"?" + opened.failure().sentence};
+    if (auto opened = (*text)->open_reader(10'000, ""); !opened) return {"?" + opened.failure().sentence};
     Texts out = all_found((*text)->reader());
     if (!(*text)->lines().trouble().empty()) out.push_back("?" + (*text)->lines().trouble());
     return out;

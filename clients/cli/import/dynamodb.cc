@@ -1,0 +1,131 @@
+#include "import/dynamodb.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+
+#include <boost/json.hpp>
+
+namespace ashlar::cli::import {
+namespace {
+
+namespace json = boost::json;
+namespace fs = std::filesystem;
+
+bool append_attribute(const json::value& attribute, std::string& out);
+
+bool append_string(const json::value& value, std::string& out) {
+    out += json::serialize(value);
+    return value.is_string();
+}
+
+bool append_number(const json::value& value, std::string& out) {
+    if (!value.is_string()) return false;
+    boost::system::error_code error;
+    out += value.get_string();
+    return json::parse(value.get_string(), error).is_number();
+}
+
+bool append_array(const json::value& value, bool (*append)(const json::value&, std::string&), std::string& out) {
+    if (!value.is_array()) return false;
+    out += '[';
+    for (const json::value& element : value.get_array()) {
+        if (&element != value.get_array().begin()) out += ',';
+        if (!append(element, out)) return false;
+    }
+    out += ']';
+    return true;
+}
+
+bool append_attribute(const json::value& attribute, std::string& out) {
+    if (!attribute.is_object() || attribute.get_object().size() != 1) return false;
+    const std::string_view type = attribute.get_object().begin()->key();
+    const json::value& value = attribute.get_object().begin()->value();
+    if (type == "S" || type == "B") return append_string(value, out);
+    if (type == "N") return append_number(value, out);
+    if (type == "SS" || type == "BS") return append_array(value, append_string, out);
+    if (type == "NS") return append_array(value, append_number, out);
+    if (type == "L") return append_array(value, append_attribute, out);
+    if (type == "M") return value.is_object() && append_plain_item(value.get_object(), out);
+    out += type == "NULL" ? "null" : json::serialize(value);
+    return (type == "NULL" || type == "BOOL") && value.is_bool();
+}
+
+/// Each line of the manifest describes one data file. A file may have been decompressed since.
+Result<std::vector<std::string>> listed_files(const fs::path& manifest, const fs::path& data) {
+    std::ifstream lines(manifest);
+    if (!lines) return cannot("open", manifest.string());
+    std::vector<std::string> out;
+    for (std::string line; std::getline(lines, line);) {
+        if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
+        boost::system::error_code error;
+        const json::value entry = json::parse(line, error);
+        const json::value* key = entry.is_object() ? entry.get_object().if_contains("dataFileS3Key") : nullptr;
+        if (key == nullptr || !key->is_string())
+            return failed(manifest.string() + " is not the manifest of a DynamoDB export");
+        const fs::path file = data / fs::path(std::string(key->get_string())).filename();
+        const fs::path unpacked = fs::path(file).replace_extension();
+        std::error_code missing;
+        if (!fs::exists(file, missing) && !fs::exists(unpacked, missing))
+            return failed("the export is incomplete: " + manifest.string() + " lists " + file.string() +
+                          ", which does not exist");
+        out.push_back(fs::exists(file, missing) ? file : unpacked);
+    }
+    return out;
+}
+
+std::vector<std::string> found_files(const fs::path& data) {
+    std::vector<std::string> out;
+    std::error_code error;
+    for (fs::directory_iterator at(data, error), end; !error && at != end; at.increment(error))
+        if (const std::string name = at->path(); name.ends_with(".json.gz") || name.ends_with(".ion.gz"))
+            out.push_back(name);
+    if (error) out.clear();
+    return out;
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> dynamodb_files(const std::string& directory) {
+    std::error_code error;
+    const fs::path given = fs::canonical(directory, error);
+    const fs::path data = fs::is_directory(given / "data", error) ? given / "data" : given;
+    const fs::path manifest = data.parent_path() / "manifest-files.json";
+    const bool has_manifest = data.filename() == "data" && fs::exists(manifest, error);
+    auto out = has_manifest ? listed_files(manifest, data) : Result<std::vector<std::string>>(found_files(data));
+    if (!out) return out;
+    if (out->empty())
+        return failed(directory +
+                      " is a directory, but not a DynamoDB export: name a file, or the directory that contains "
+                      "manifest-files.json");
+    if (out->front().ends_with(".ion.gz") || out->front().ends_with(".ion"))
+        return failed(directory + " is an export in the format Amazon Ion: export the table as DynamoDB JSON");
+    std::ranges::sort(*out);
+    return out;
+}
+
+const json::object* dynamodb_item(const json::object& object) {
+    const json::value* item = object.size() == 1 ? object.if_contains("Item") : nullptr;
+    return item == nullptr ? nullptr : item->if_object();
+}
+
+std::optional<Refusal> other_dynamodb_output(const json::object& object) {
+    if (object.contains("Metadata") && object.contains("Keys"))
+        return Refusal{"a change from an incremental DynamoDB export: import a full export", ""};
+    if (object.contains("Items") && object.contains("ScannedCount"))
+        return Refusal{"the output of aws dynamodb scan: pipe it through jq -c '.Items[] | {Item: .}'", ""};
+    return std::nullopt;
+}
+
+bool append_plain_item(const json::object& attributes, std::string& out) {
+    out += '{';
+    for (const auto& attribute : attributes) {
+        if (&attribute != attributes.begin()) out += ',';
+        out += json::serialize(attribute.key()) + ':';
+        if (!append_attribute(attribute.value(), out)) return false;
+    }
+    out += '}';
+    return true;
+}
+
+}  // namespace ashlar::cli::import
