@@ -213,6 +213,7 @@ private:
         const bool is_all_down = std::ranges::all_of(
             group_.nodes, [&](const CapacityNode& node) { return node.is_down || node.machine != first.machine; });
         const std::string name = is_all_down ? unit_word(first) : first.name;
+        if (all <= group_.replicas) return name + " is down. Start it, or replace it with a new node of the same name";
         return kit::text(name, " is down. Start it, or force-remove it: ashlar cluster plan --dead ", name);
     }
 

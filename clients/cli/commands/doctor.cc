@@ -2,12 +2,14 @@
 #include "doctor/doctor.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "arguments/verb.h"
 #include "common/daemon_program.h"
 #include "connection/local_node.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "playground/layout.h"
 
 namespace ashlar::cli {
 namespace {
@@ -99,8 +101,19 @@ void print_text(const Checks& checks, Output& out) {
     }
 }
 
+/// In a shell that has read a playground's file `env`, the node to check is one of that playground.
+Doctor with_playground(Doctor wanted, Session& session) {
+    const char* directory = std::getenv("PLAYGROUND");
+    if (directory == nullptr || !wanted.config.empty()) return wanted;
+    const auto layout = play::read_layout(directory);
+    if (!layout || !*layout || wanted.node > (*layout)->nodes.size()) return wanted;
+    const play::NodePlace& node = (*layout)->nodes[wanted.node - 1];
+    session.out.remark("(checking " + escape(node.name) + " of the playground in " + escape(directory) + ")");
+    return {node.config, wanted.daemon.empty() ? (*layout)->program : wanted.daemon, 1};
+}
+
 Exit run(const Doctor& wanted, Session& session) {
-    const Checks checks = all_checks(wanted, session);
+    const Checks checks = all_checks(with_playground(wanted, session), session);
     if (session.json)
         print_json(checks, session);
     else
@@ -117,7 +130,9 @@ void add_doctor(Verb& ashlar) {
     verb.footer =
         "Run this command on the machine where the node runs or will run; some checks require root.\n"
         "It changes nothing. Exit code: 1 if a problem was found.";
-    verb.option("--config", &asked.config, "The node's configuration file (default: the same as ashlard)")
+    verb.option(
+            "--config", &asked.config,
+            "The node's configuration file (default: that of the playground in $PLAYGROUND, or the same as ashlard)")
         .offers(Offers::files);
     verb.number("--node", asked.node, "Number of the node to check, on a machine that runs several", 1, 256)
         .shows_default();

@@ -122,6 +122,10 @@ Exit run(const KeysNode& wanted, Session& session) {
     auto issued = wanted.renew ? folder->renew(subject) : folder->issue(subject);
     if (!issued) return session.fail(issued.failure());
     if (last) warn_of_lost(wanted.directory, wanted.name, last->addresses, issued->addresses, session);
+    for (const std::string& address : issued->addresses)
+        if (address.find('_') != std::string::npos)
+            session.out.complain("Java clients cannot verify the host name " + escape(address) +
+                                 ", because it contains an underscore: give them a name without one");
     const std::string file = escape("node-" + wanted.name + ".pem");
     std::vector<std::string> next{
         "Clients can connect to the node as " + escape(in_sentence(issued->addresses, " or ")) + ".", ""};

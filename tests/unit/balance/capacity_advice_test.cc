@@ -116,6 +116,13 @@ TEST(CapacityAdvice, ADownNodeBlocksScalingDown) {
     expect(east, State::blocked, "no advice: n3 is down. Start it, or force-remove it: ashlar cluster plan --dead n3");
 }
 
+TEST(CapacityAdvice, DoesNotAdviseAForceRemovalThatWouldLeaveTooFewNodes) {
+    Group east(3, gigabyte);
+    east.pass(seconds(60));
+    east.at(3).is_down = true;
+    expect(east, State::blocked, "no advice: n3 is down. Start it, or replace it with a new node of the same name");
+}
+
 TEST(CapacityAdvice, DoesNotAdviseForceRemovingARunningIncompatibleNode) {
     Group east(5, gigabyte);
     east.pass(seconds(7200));
