@@ -55,6 +55,7 @@ openapi_source = configure_file(input: 'http_api/openapi.cc.in', output: 'openap
   configuration: {'DESCRIPTION': import('fs').read('http_api/openapi.json')})
 http_api_library = static_library('ashlar-http-api', openapi_source, 'http_api/api_port.cc', 'http_api/api_request.cc',
   'http_api/api_response.cc', 'http_api/json_reader.cc', 'http_api/json_text.cc', 'http_api/metadata_watch.cc', 'http_api/response_size.cc',
+  'http_api/scan_pages.cc',
   'http_api/fitted_reply.cc', 'http_api/waiter_slots.cc', 'http_api/crdt_writes.cc',
   cpp_args: program_args, dependencies: server_needs)
 server = declare_dependency(link_with: [http_api_library, server_library], dependencies: server_needs)

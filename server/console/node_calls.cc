@@ -10,10 +10,11 @@ void NodeCalls::ask(port::AdminRequest request, Then then) {
     node_.step(&request);
 }
 
-void NodeCalls::ask(port::Request request, Then then) {
+port::Ticket NodeCalls::ask(port::Request request, Then then) {
     request.ticket = calls_.open(*this);
     waiting_.emplace(request.ticket, std::move(then));
     node_.step(&request);
+    return request.ticket;
 }
 
 void NodeCalls::pass(port::Ticket ticket, const Told& told) {

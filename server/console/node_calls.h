@@ -20,7 +20,7 @@ public:
 
     /// Sends a call to the node and passes the answer to `then`, possibly before ask() returns.
     void ask(port::AdminRequest request, Then then);
-    void ask(port::Request request, Then then);
+    port::Ticket ask(port::Request request, Then then);
     std::size_t under_way() const { return waiting_.size(); }
 
     void told(port::Ticket ticket, const port::Reply& reply) override { pass(ticket, &reply); }

@@ -73,7 +73,8 @@ void HttpConnection::find_protocol() {
             if (self->server_.gate() == nullptr) self->user_ = std::move(user);
             self->enter(Stage::idle);
             self->open_stream(std::move(session));
-        });
+        },
+        server_.gate() == nullptr ? host::TlsSession::Side::accepts : host::TlsSession::Side::accepts_anybody);
 }
 
 void HttpConnection::open_stream(std::unique_ptr<host::TlsSession> session) {
@@ -182,6 +183,7 @@ void HttpConnection::close(CloseReason why) {
     if (handshake_) handshake_->abandon();
     boost::system::error_code ignored;
     new_socket_.close(ignored);
+    if (stage_ == Stage::idle && stream_.is_open() && stream_.unsent_bytes() == 0) stream_.shut_down_sending();
     stream_.close();
     if (on_abandoned_) {
         std::exchange(on_abandoned_, nullptr)();

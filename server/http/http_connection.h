@@ -89,6 +89,7 @@ private:
     std::optional<Parser> parser_;
     std::function<void()> on_abandoned_;
     HttpRequest request_;           ///< Views into parser_, from the end of the header until the response.
+    std::string path_;              ///< The request's path, if it had to be decoded.
     std::size_t header_bytes_ = 0;  ///< How much of the header parser_ has consumed.
     Bytes in_;                      ///< Received bytes that have not been parsed. At most a header plus one read.
     std::size_t reserved_ = 0;      ///< The memory of the body or the response that is charged to the server.

@@ -158,11 +158,12 @@ bool HttpConnection::admit_request() {
 std::optional<HttpResponse> HttpConnection::read_header() {
     const auto& request = parser_->get();
     request_ = {};
-    std::size_t hosts = 0;
-    bool has_coding = false;
+    std::size_t hosts = 0, authorizations = 0, codings = 0;
     for (const auto& field : request) {
         if (field.name() == http::field::host) ++hosts;
-        if (field.name() == http::field::transfer_encoding) has_coding = true;
+        if (field.name() == http::field::authorization) ++authorizations;
+        if (field.name() == http::field::transfer_encoding) ++codings;
+        if (field.name() == http::field::content_encoding && boost::beast::iequals(field.value(), "identity")) continue;
         View* member = member_for(field, request_);
         if (member != nullptr && member->empty()) *member = view_of(field.value());
     }
@@ -171,11 +172,17 @@ std::optional<HttpResponse> HttpConnection::read_header() {
     if (hosts > 1 || (hosts == 0 && request.version() >= 11))
         return server_.error_response(
             400, kit::text("a request must have exactly one Host header, but this one has ", hosts));
+    if (!is_valid_host(request_.host)) return server_.error_response(400, "the Host header is not a host and a port");
+    if (authorizations > 1) return server_.error_response(400, "a request must not have several Authorization headers");
+    if (codings != 0 && request.version() < 11)
+        return server_.error_response(400, "HTTP/1.0 has no Transfer-Encoding: send a Content-Length");
     // The parser assumes that such a request has no body, and would take the body for the next request.
-    if (has_coding && !parser_->chunked()) return server_.error_response(400, "Transfer-Encoding must be chunked");
+    if (codings != 0 && !parser_->chunked()) return server_.error_response(400, "Transfer-Encoding must be chunked");
+    if (codings > 1 || (codings == 1 && !boost::beast::iequals(request[http::field::transfer_encoding], "chunked")))
+        return server_.error_response(501, "chunked is the only supported Transfer-Encoding");
     request_.is_post = request.method() == http::verb::post;
     request_.is_get = request.method() == http::verb::get || request.method() == http::verb::head;
-    request_.path = target->path;
+    request_.path = normalise_path(target->path, path_);
     request_.query = target->query;
     if (!target->host.empty()) request_.host = target->host;
     request_.user = &user_;

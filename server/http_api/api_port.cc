@@ -2,6 +2,8 @@
 
 #include <strings.h>
 
+#include <algorithm>
+
 #include "host/api/listener.h"
 #include "host/security/misplaced_tokens.h"
 #include "kit/text.h"
@@ -10,6 +12,8 @@
 #include "server/http_api/fitted_reply.h"
 #include "server/http_api/openapi.h"
 #include "server/http_api/response_size.h"
+#include "server/http_api/scan_pages.h"
+#include "tables/spoken_protocol.h"
 
 namespace ashlar::server {
 namespace {
@@ -56,8 +60,6 @@ View unsupported_part(const HttpRequest& request) {
     if (!request.if_none_match.empty()) return "the header If-None-Match is not supported: use the field if_absent";
     if (!request.idempotency_key.empty())
         return "the header Idempotency-Key is not supported: use the field request_id";
-    if (!request.content_encoding.empty() && request.content_encoding != "identity")
-        return "the header Content-Encoding is not supported: send the body uncompressed";
     return {};
 }
 
@@ -68,8 +70,8 @@ View without_byte_order_mark(View body) {
 
 /// Reserves memory for the keys in the response to a batch, because escaping can make them larger than the request.
 /// Once a write has been applied, it is too late to reject it.
-Result<void> reserve_for_keys(const HttpRequest& request, std::span<const port::Item> items) {
-    const std::size_t bytes = encoded_key_bytes(items);
+Result<void> reserve_for_keys(const HttpRequest& request, const ApiRequest& decoded) {
+    const std::size_t bytes = encoded_key_bytes(decoded.items, decoded.wants_base64);
     if (bytes <= request.body.size()) return {};
     if (bytes > batch_response_bytes)
         return fail(Code::invalid_request,
@@ -78,6 +80,14 @@ Result<void> reserve_for_keys(const HttpRequest& request, std::span<const port::
     if (request.reserve_memory(bytes)) return {};
     return fail(Code::overloaded, kit::text("the node has no memory for a response of ", bytes,
                                             " bytes at the moment (limits.buffer_bytes): try again"));
+}
+
+bool do_all_read_page_scopes(node::Node& node) {
+    const ledger::State& state = node.metadata().changes.state();
+    return std::ranges::all_of(state.agreed.members(), [&](const Member& member) {
+        return member.node == state.node ||
+               tables::spoken_protocol(member.node, node.peers().members, state.addresses) >= protocol_of_page_scopes;
+    });
 }
 
 }  // namespace
@@ -150,10 +160,13 @@ std::optional<HttpResponse> ApiPort::admit(const HttpRequest& request, port::Use
         const Error& error = valid.error();
         pending_.requests().answered(node_call_of(route->call), Level::table_default, host::result_of(error.code),
                                      now.steady);
-        return error.code == Code::not_authorized ? api_rejection(401, error.detail)
-                                                  : api_failure(port::Failure(error));
+        return error.code == Code::not_authorized
+                   ? api_unauthenticated(error.detail, !bearer_token(request.authorization).empty())
+                   : api_failure(port::Failure(error));
     }
     if (const View why = unsupported_part(request); !why.empty()) return api_rejection(400, why);
+    if (!request.content_encoding.empty())
+        return api_rejection(415, "the header Content-Encoding is not supported: send the body uncompressed");
     // The node would quote the name in its audit log.
     if (host::contains_token(route->table))
         return api_failure(port::Failure(fail(Code::not_found, "the path has a token in place of a table name")));
@@ -194,14 +207,15 @@ void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, cons
     if (!node_.tokens->is_still_valid(sink_.now(), *request.user)) {
         pending_.requests().answered(node_call_of(route.call), Level::table_default,
                                      host::result_of(Code::not_authorized), now);
-        return answer(api_rejection(401, "the token expired or was revoked while the request was arriving"));
+        return answer(api_unauthenticated("the token expired or was revoked while the request was arriving"));
     }
     ApiRequest decoded;
     port::Request& asked = decoded.node_request;
     decoded.options.traceparent = request.traceparent;
     Result<void> verdict = decode_api_request(route, without_byte_order_mark(request.body), batch_items_, decoded);
     if (verdict) verdict = check_crdt_writes(node_.node->metadata(), *request.user, decoded);
-    if (verdict) verdict = reserve_for_keys(request, asked.items);
+    if (verdict) verdict = reserve_for_keys(request, decoded);
+    if (verdict) verdict = remove_page_scope(asked);
     if (verdict) verdict = host::apply_options(decoded.options, deadlines_, now, asked);
     std::shared_ptr<Waiter> waiter;
     if (verdict && decoded.following.wait.us != 0) {
@@ -226,12 +240,18 @@ void ApiPort::serve_call(const ApiRoute& route, const HttpRequest& request, cons
                   Instant{now.us - asked.unread.us},
                   page_limit,
                   waiter};
+    open.asked.wants_base64 = decoded.wants_base64;
+    if (route.call == ApiCall::scan && do_all_read_page_scopes(*node_.node))
+        open.asked.page_scope = page_scope_of(asked);
     if (waiter)
         *request.on_abandoned = [this, waiter] {
             waiter->is_abandoned = true;
             waiters_.release(*waiter);
+            pending_.abandon(waiter->ticket);
         };
-    calls_.ask(asked, [this, open = std::move(open)](const NodeCalls::Told& told) { finish_call(open, told); });
+    const port::Ticket ticket =
+        calls_.ask(asked, [this, open = std::move(open)](const NodeCalls::Told& told) { finish_call(open, told); });
+    if (waiter) waiter->ticket = ticket;
 }
 
 void ApiPort::finish_call(const OpenCall& open, const NodeCalls::Told& told) {
@@ -242,13 +262,13 @@ void ApiPort::finish_call(const OpenCall& open, const NodeCalls::Told& told) {
     if (const auto* failure = std::get_if<const port::Failure*>(&told))
         return respond(open, api_failure(**failure, open.asked), host::result_of((*failure)->error.code));
     if (open.waiter && !node_.tokens->is_still_valid(sink_.now(), *open.request->user))
-        return respond(open, api_rejection(401, "the token expired or was revoked while the call was waiting"),
+        return respond(open, api_unauthenticated("the token expired or was revoked while the call was waiting"),
                        host::result_of(Code::not_authorized));
     send_reply(open, *std::get<const port::Reply*>(told));
 }
 
 void ApiPort::send_reply(const OpenCall& open, const port::Reply& reply) {
-    const FittedReply fitted(open.call, reply, buffers_);
+    const FittedReply fitted(open.call, reply, open.asked.wants_base64, buffers_);
     if (const auto limit = fitted.shorter_page_limit(open.page_limit)) return ask_for_shorter_page(open, *limit);
     if (const auto room = fitted.check_room(); !room)
         return respond(open, api_failure(port::Failure(room.error())), host::result_of(room.error().code));

@@ -1,6 +1,7 @@
 #include "server/http_api/api_request.h"
 
 #include <algorithm>
+#include <bitset>
 
 #include "host/api/uuid.h"
 #include "kit/setting_text.h"
@@ -40,6 +41,7 @@ enum class Field : std::uint8_t {
     timeout,
     request_id,
     first_attempt,
+    base64,
 };
 
 /// A set of the objects in which a field may appear: the bodies of calls, and the items of put_many.
@@ -98,6 +100,7 @@ constexpr auto field_rules = [] {
         {"timeout_ms", Field::timeout, every_body},
         {"request_id", Field::request_id, every_body},
         {"first_attempt", Field::first_attempt, bodies_of(put, remove, increment, put_many)},
+        {"base64", Field::base64, bodies_of(get, get_many, put_many, scan, changes)},
     });
 }();
 
@@ -130,11 +133,14 @@ public:
         const FieldSet given = read_fields("the body", bodies_of(call), request_.item);
         if (call == ApiCall::settle && !given.has(Field::request_id))
             in_.reject("the body must have the field request_id, which names the write to settle");
-        if (given.has(Field::first_attempt) && !given.has(Field::request_id))
-            in_.reject("first_attempt requires a request_id");
+        if (is_first_attempt_ && !given.has(Field::request_id)) in_.reject("first_attempt requires a request_id");
         if (request_.call == port::Call::put_if && given.has(Field::context))
             in_.reject("a put cannot have both if_absent and a context");
-        if (given.has(Field::share) != given.has(Field::shares)) in_.reject("share and shares must be given together");
+        if ((share_ == 0) != (shares_ == 0)) in_.reject("share and shares must be given together");
+        if (shares_ != 0) {
+            out_.following.share = share_;
+            out_.following.shares = shares_;
+        }
         request_.only_serial = request_.call == port::Call::put_if || call == ApiCall::settle;
         if (request_.call == port::Call::put_if) {
             // An empty context expects the key to be absent.
@@ -150,16 +156,23 @@ public:
 private:
     /// Reads a body or an item of put_many. The fields for one key go into `item`.
     FieldSet read_fields(View what, Places place, port::Item& item) {
-        FieldSet given;
+        FieldSet given, filled;
+        std::bitset<field_rules.size()> names;
         in_.read_object(what, [&](View name) {
             const auto rule = std::ranges::find(field_rules, name, &FieldRule::name);
             if (rule == field_rules.end() || (rule->places & place) == 0)
                 return in_.reject(kit::text(what, " has the unknown field '", name.substr(0, 32), "'; its fields are ",
                                             field_names(place, ", ")));
-            if (given.has(rule->field))
+            // Generated clients send an empty default under the name that the program did not use.
+            const auto index = static_cast<std::size_t>(rule - field_rules.begin());
+            const bool is_empty = in_.is_empty_value();
+            if (names[index] || (filled.has(rule->field) && !is_empty))
                 return in_.reject(
                     kit::text(what, " has more than one field ", field_names(place, " or ", rule->field)));
+            names.set(index);
             given.add(rule->field);
+            if (filled.has(rule->field)) return skip_empty_field(*rule);
+            if (!is_empty) filled.add(rule->field);
             read_field(*rule, item);
         });
         for (const FieldRule& rule : field_rules) {
@@ -171,6 +184,16 @@ private:
         item.overwrite = given.has(Field::value) && !given.has(Field::context);
         if (given.has(Field::value) && !given.has(Field::kind)) out_.has_value_without_kind = true;
         return given;
+    }
+
+    /// Checks the type of an empty value that is not used.
+    void skip_empty_field(const FieldRule& rule) {
+        if (rule.field == Field::ttl)
+            in_.read_integer(rule.name, 0, 0);
+        else if (rule.field == Field::keys)
+            in_.read_array(rule.name, [] {});
+        else
+            in_.read_string(rule.name);
     }
 
     void read_field(const FieldRule& rule, port::Item& item) {
@@ -252,10 +275,10 @@ private:
                 out_.following.wait = std::min(milliseconds(read_int32(0)), api_wait_max);
                 break;
             case Field::share:
-                out_.following.share = read_int32(1, api_shares_max);
+                share_ = read_int32(0, api_shares_max);
                 break;
             case Field::shares:
-                out_.following.shares = read_int32(1, api_shares_max);
+                shares_ = read_int32(0, api_shares_max);
                 break;
             case Field::consistency:
                 read_consistency();
@@ -271,6 +294,9 @@ private:
                 break;
             case Field::first_attempt:
                 is_first_attempt_ = in_.read_boolean(name);
+                break;
+            case Field::base64:
+                out_.wants_base64 = in_.read_boolean(name);
                 break;
         }
     }
@@ -317,6 +343,7 @@ private:
     ApiRequest& out_;
     port::Request& request_;
     bool is_first_attempt_ = false;
+    std::int32_t share_ = 0, shares_ = 0;
 };
 
 }  // namespace

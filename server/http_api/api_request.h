@@ -38,6 +38,7 @@ struct ApiRequest {
     std::vector<port::Item> items;
     port::Following following;
     bool has_value_without_kind = false;          ///< The request writes a value that it does not declare to be plain.
+    bool wants_base64 = false;                    ///< All keys and values of the response are to be in base64.
     wire::Reason reason = wire::Reason::general;  ///< The reason, if the request could not be decoded.
     DecodedStrings strings;
 };

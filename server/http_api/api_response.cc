@@ -14,7 +14,8 @@ namespace {
 /// Appends one JSON object to a string. The object ends when the writer is destroyed.
 class ObjectWriter {
 public:
-    explicit ObjectWriter(std::string& out) : out_(out) { out_.push_back('{'); }
+    /// With `is_base64`, bytes are written in base64 even if they are UTF-8.
+    ObjectWriter(std::string& out, bool is_base64) : out_(out), is_base64_(is_base64) { out_.push_back('{'); }
     ~ObjectWriter() { out_.push_back('}'); }
     ObjectWriter(const ObjectWriter&) = delete;
     ObjectWriter& operator=(const ObjectWriter&) = delete;
@@ -22,21 +23,25 @@ public:
     /// Adds an integer or a boolean.
     void add(View name, std::integral auto value) { kit::put_text(begin_member(name), value); }
     void add_text(View name, View text) { append_json_string(begin_member(name), text); }
-    void add_bytes(View name, View bytes) { append_bytes_member(separate(), name, bytes); }
+    void add_bytes(View name, View bytes) {
+        if (!is_base64_) return append_bytes_member(separate(), name, bytes);
+        kit::append_base64(separate().append("\"").append(name).append("_base64\":\""), bytes);
+        out_.push_back('"');
+    }
     /// Adds bytes that the client only passes back, unless there are none.
     void add_opaque(View name, View bytes) {
         if (bytes.empty()) return;
         kit::append_base64(begin_member(name).append("\""), bytes);
         out_.push_back('"');
     }
-    ObjectWriter add_object(View name) { return ObjectWriter(begin_member(name)); }
+    ObjectWriter add_object(View name) { return ObjectWriter(begin_member(name), is_base64_); }
     /// Adds an array with an object for each element, which `write(object, element)` fills.
     template <class Element, class Write>
     void add_array(View name, std::span<const Element> elements, Write write) {
         begin_member(name).push_back('[');
         for (const Element& element : elements) {
             if (&element != elements.data()) out_.push_back(',');
-            ObjectWriter object(out_);
+            ObjectWriter object(out_, is_base64_);
             write(object, element);
         }
         out_.push_back(']');
@@ -47,17 +52,18 @@ private:
     std::string& begin_member(View name) { return separate().append("\"").append(name).append("\":"); }
 
     std::string& out_;
+    bool is_base64_;
     bool is_empty_ = true;
 };
 
 /// Returns a response whose body is the object that `write(object)` fills.
 template <class Write>
-HttpResponse json_response(unsigned status, std::size_t expected_bytes, Write write) {
+HttpResponse json_response(unsigned status, std::size_t expected_bytes, bool is_base64, Write write) {
     constexpr std::size_t usual_bytes = 256;
     HttpResponse out{status, {}, json_content_type};
     out.body.reserve(usual_bytes + expected_bytes);
     {
-        ObjectWriter object(out.body);
+        ObjectWriter object(out.body, is_base64);
         write(object);
     }
     out.body.push_back('\n');
@@ -127,34 +133,39 @@ void write_error(ObjectWriter& out, View code, const port::Failure& failure) {
     if (failure.retry_after.us != 0) out.add("retry_after_ms", (failure.retry_after.us + 999) / 1000);
 }
 
-/// `value` is the current value of a counter whose increment was refused.
-HttpResponse error_response(ErrorKind kind, const port::Failure& failure, std::optional<std::int64_t> value = {}) {
-    HttpResponse out = json_response(kind.status, failure.error.detail.size(), [&](ObjectWriter& object) {
+void write_counter(ObjectWriter& out, const port::Reply& reply) {
+    out.add("value", reply.increment.value);
+    if (reply.expires_in.us != 0) out.add("expires_in_ms", (reply.expires_in.us + 999) / 1000);
+}
+
+/// `counter` has the current state of a counter whose increment was refused.
+HttpResponse error_response(ErrorKind kind, const port::Failure& failure, const port::Reply* counter = nullptr) {
+    HttpResponse out = json_response(kind.status, failure.error.detail.size(), false, [&](ObjectWriter& object) {
         write_error(object, kind.code, failure);
-        if (value) object.add("value", *value);
+        if (counter != nullptr) write_counter(object, *counter);
     });
-    if (kind.status == 401) out.headers = "WWW-Authenticate: Bearer\r\n";
+    if (kind.status == 415) out.headers = "Accept-Encoding: identity\r\n";
     if (kind.status == 429)
         out.headers = kit::text(
             "Retry-After: ", std::max<std::int64_t>((failure.retry_after.us + 999'999) / 1'000'000, 1), "\r\n");
     return out;
 }
 
-HttpResponse refusal_without_effect(ErrorKind kind, View message, std::optional<std::int64_t> value = {}) {
+HttpResponse refusal_without_effect(ErrorKind kind, View message, const port::Reply* counter = nullptr) {
     port::Failure failure;
     failure.error.detail = message;
     if (kind.status == 413) failure.reason = wire::Reason::request_too_large;
-    return error_response(kind, failure, value);
+    return error_response(kind, failure, counter);
 }
 
-HttpResponse refused_increment(const wire::IncrementResult& result) {
+HttpResponse refused_increment(const port::Reply& reply) {
+    const wire::IncrementResult& result = reply.increment;
     using Outcome = wire::IncrementResult::Outcome;
     if (result.outcome == Outcome::out_of_bounds)
-        return refusal_without_effect({409, "out_of_bounds"}, "the result would be below min or above max",
-                                      result.value);
+        return refusal_without_effect({409, "out_of_bounds"}, "the result would be below min or above max", &reply);
     if (result.outcome == Outcome::overflow)
         return refusal_without_effect({409, "overflow"}, "the result would not fit into a signed 64-bit integer",
-                                      result.value);
+                                      &reply);
     if (result.outcome == Outcome::missing)
         return refusal_without_effect({409, "missing"}, "the key does not exist, and only_existing is set");
     return refusal_without_effect({409, "not_a_number"}, "the key's value is not a signed 64-bit decimal integer");
@@ -207,11 +218,6 @@ void write_write_result(ObjectWriter& out, const port::Reply& reply) {
     if (reply.written.us != 0) out.add("written_us", reply.written.us);
 }
 
-void write_counter(ObjectWriter& out, const port::Reply& reply) {
-    out.add("value", reply.increment.value);
-    if (reply.expires_in.us != 0) out.add("expires_in_ms", (reply.expires_in.us + 999) / 1000);
-}
-
 void write_changes(ObjectWriter& out, const port::Reply& reply) {
     const port::Followed& followed = *reply.followed;
     out.add_array("changes", reply.items, write_entry);
@@ -247,7 +253,7 @@ void write_reply(ObjectWriter& out, const port::Reply& reply, const ApiAsked& as
             return write_batch(out, reply, asked);
         case port::Call::scan:
             out.add_array("entries", reply.items, asked.keys_only ? write_listed_key : write_entry);
-            if (reply.has_page) out.add_opaque("page", reply.page);
+            if (reply.has_page) out.add_opaque("page", asked.page_scope + Bytes(reply.page));
             return;
         case port::Call::changes:
             return write_changes(out, reply);
@@ -268,8 +274,9 @@ HttpResponse api_reply(const port::Reply& reply, const ApiAsked& asked, std::siz
     if (reply.call == port::Call::put_if && !reply.stored)
         return refusal_without_effect(kind_of_code(Code::conflict), "the key already exists, and if_absent is set");
     if (reply.call == port::Call::increment && reply.increment.outcome != wire::IncrementResult::Outcome::applied)
-        return refused_increment(reply.increment);
-    return json_response(200, expected_bytes, [&](ObjectWriter& object) { write_reply(object, reply, asked); });
+        return refused_increment(reply);
+    return json_response(200, expected_bytes, asked.wants_base64,
+                         [&](ObjectWriter& object) { write_reply(object, reply, asked); });
 }
 
 HttpResponse api_failure(const port::Failure& failure, const ApiAsked& asked) {
@@ -285,6 +292,13 @@ HttpResponse api_rejection(unsigned status, View message) {
                       : status == 429                  ? "overloaded"
                                                        : "invalid_request";
     return refusal_without_effect({status, code}, message);
+}
+
+HttpResponse api_unauthenticated(View message, bool has_token) {
+    HttpResponse out = api_rejection(401, message);
+    out.headers =
+        kit::text("WWW-Authenticate: Bearer realm=\"ashlar\"", has_token ? ", error=\"invalid_token\"" : "", "\r\n");
+    return out;
 }
 
 }  // namespace ashlar::server

@@ -15,6 +15,8 @@ struct ApiAsked {
     bool keys_only = false;
     /// The request is a write with a request ID, so that resending it cannot apply it twice.
     bool is_idempotent = false;
+    bool wants_base64 = false;
+    Bytes page_scope{};  ///< Precedes the node's page token (scan_pages.h).
 };
 ApiAsked api_asked_of(const port::Request& request);
 
@@ -23,5 +25,7 @@ HttpResponse api_reply(const port::Reply& reply, const ApiAsked& asked, std::siz
 HttpResponse api_failure(const port::Failure& failure, const ApiAsked& asked = {});
 /// Builds the error for a request that was rejected before it reached the node. The status determines the code.
 HttpResponse api_rejection(unsigned status, View message);
+/// Builds the error with status 401 and its challenge.
+HttpResponse api_unauthenticated(View message, bool has_token = true);
 
 }  // namespace ashlar::server

@@ -17,7 +17,7 @@ class FittedReply {
 public:
     /// If a batch is too large, the values that do not fit are replaced by errors. The budget and the data that `reply`
     /// refers to must outlive this object.
-    FittedReply(port::Call call, const port::Reply& reply, const host::BufferBudget& buffers);
+    FittedReply(port::Call call, const port::Reply& reply, bool is_base64, const host::BufferBudget& buffers);
     FittedReply(const FittedReply&) = delete;
     FittedReply& operator=(const FittedReply&) = delete;
 
@@ -35,6 +35,7 @@ private:
     std::size_t bytes_max() const;
 
     port::Call call_;
+    bool is_base64_;
     const host::BufferBudget& buffers_;
     port::Reply reply_;
     std::size_t bytes_;

@@ -1,5 +1,6 @@
 #include "server/http_api/json_reader.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "kit/byte_encoding.h"
@@ -138,19 +139,34 @@ View JsonReader::read_base64(View what) {
 std::int64_t JsonReader::read_integer(View what, std::int64_t least, std::int64_t most) {
     peek();
     const View rest = text_.substr(at_), number = rest.substr(0, rest.find_first_not_of("0123456789+-.eE"));
-    const View digits = number.substr(number.starts_with('-') ? 1 : 0);
+    const std::size_t point = number.find('.');
+    const bool has_zero_fraction =
+        point != View::npos && point + 1 < number.size() && number.find_first_not_of('0', point + 1) == View::npos;
+    const View whole = has_zero_fraction ? number.substr(0, point) : number;
+    const View digits = whole.substr(whole.starts_with('-') ? 1 : 0);
     std::int64_t value = 0;
-    const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), value);
+    const auto [end, error] = std::from_chars(whole.data(), whole.data() + whole.size(), value);
     const bool is_integer =
-        error == std::errc{} && end == number.data() + number.size() && (digits.size() == 1 || digits[0] != '0');
+        error == std::errc{} && end == whole.data() + whole.size() && (digits.size() == 1 || digits[0] != '0');
     if (!is_integer || value < least || value > most) {
-        const bool is_decimal = number.find_first_of(".eE") != View::npos;
+        const bool is_decimal = whole.find_first_of(".eE") != View::npos;
         reject_value(what, kit::text("must be an integer from ", least, " to ", most,
-                                     is_decimal ? ", written without a decimal point or an exponent" : ""));
+                                     is_decimal ? ", without a fraction or an exponent" : ""));
         return least;
     }
     at_ += number.size();
     return value;
+}
+
+bool JsonReader::is_empty_value() {
+    const char first = peek();
+    const View rest = text_.substr(std::min(at_ + 1, text_.size()));
+    const auto next_outside = [rest](View skipped) {
+        return rest.substr(std::min(rest.find_first_not_of(skipped), rest.size()), 1);
+    };
+    if (first == '"') return rest.starts_with('"');
+    if (first == '[') return next_outside(" \n\r\t") == "]";
+    return first == '0' && next_outside(".0").find_first_of("123456789eE") == View::npos;
 }
 
 bool JsonReader::read_boolean(View what) {

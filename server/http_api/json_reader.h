@@ -41,8 +41,11 @@ public:
     /// The result is valid UTF-8.
     View read_string(View what);
     View read_base64(View what);
+    /// As in JSON Schema, a number such as 60.0 is an integer too.
     std::int64_t read_integer(View what, std::int64_t least, std::int64_t most);
     bool read_boolean(View what);
+    /// Whether the next value is "", [] or 0. It is not consumed.
+    bool is_empty_value();
 
     /// Records an error, unless there is an earlier one.
     void reject(std::string message);

@@ -8,16 +8,18 @@
 
 #include "ashlar/host.h"
 #include "ashlar/result.h"
+#include "port/request.h"
 
 namespace ashlar::server {
 
 struct HttpLimits;
 
-/// A call that is waiting for changes. The node keeps an abandoned one until its wait ends, within `limits.waits`.
+/// A call that is waiting for changes.
 struct Waiter {
     std::string address;
     bool has_slot = true;
     bool is_abandoned = false;
+    port::Ticket ticket{};
 };
 
 class WaiterSlots {

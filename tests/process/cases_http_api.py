@@ -6,14 +6,15 @@ import contextlib
 import hashlib
 import json
 import shutil
+import socket
 import ssl
 import time
 import unittest
 
 from certificates import SLOW_HANDSHAKES
 from client import GetRequest, Operator, PutRequest, Store, admin
-from harness import Cli, Workspace, wait_until
-from http_api import DESCRIPTION, Api, ApiNode, new_request_id, succeed
+from harness import PATIENCE_S, Cli, Workspace, wait_until
+from http_api import DESCRIPTION, Api, ApiNode, new_request_id, read_response, request_head, succeed
 from monitoring import ask, metrics
 
 SAMPLE_BODIES = {
@@ -265,7 +266,8 @@ class Tokens(ApiNode):
             with self.subTest(call):
                 response = self.client(token).call("counters", call, body)
                 self.assert_refused(response, status, code, words)
-                self.assertEqual(response.headers["WWW-Authenticate"], "Bearer" if status == 401 else None)
+                challenge = 'Bearer realm="ashlar"' + (', error="invalid_token"' if token else "")
+                self.assertEqual(response.headers["WWW-Authenticate"], challenge if status == 401 else None)
 
     def test_every_call_needs_a_known_token(self):
         self.assert_every_call_refused("", 401, "unauthenticated", "Authorization: Bearer")
@@ -350,6 +352,20 @@ class Tls(unittest.TestCase):
         for words, warns in (["status"], False), (["renew", "--authority"], True), (["status"], True):
             done = self.cli("cert", *words, "--dir", keys)
             self.assertEqual((done.returncode, b"clients of the HTTP API" in done.stderr), (0, warns), done.stderr)
+
+    def test_a_burst_of_connections_from_a_busy_client_is_served(self):
+        lines = [self.enterContext(self.tls.wrap_socket(socket.create_connection(("127.0.0.1", self.daemon.api_port)), server_hostname="127.0.0.1",
+                                                        do_handshake_on_connect=False)) for _ in range(100)]
+        for line in lines:
+            line.setblocking(False)
+            with contextlib.suppress(ssl.SSLWantReadError):
+                line.do_handshake()
+        time.sleep(1.5)  # Longer than a handshake may be silent while others wait for its place.
+        for line in lines:
+            line.settimeout(PATIENCE_S)
+            line.do_handshake()
+            line.sendall(request_head(self.token, "Content-Length: 11", path="/v1/tables/default/get") + b'{"key":"k"}')
+            self.assertEqual(read_response(line).status, 200)
 
     def test_the_port_requires_tls(self):
         self.assertIn("requires TLS", self.client(self.token, None).call("default", "get", {"key": "k"}).body["message"])

@@ -68,6 +68,11 @@ class BadInput(ApiNode):
                 (request_head(self.token, "Content-Length: 1", "Content-Length: 2"), 400, "invalid_request"),
                 (request_head(self.token, "Content-Length: 1", "Transfer-Encoding: chunked"), 400, "invalid_request"),
                 (request_head(self.token, "Transfer-Encoding: gzip"), 400, "invalid_request"),
+                (request_head(self.token, "Transfer-Encoding: gzip, chunked"), 501, "invalid_request"),
+                (request_head(self.token, "Transfer-Encoding: chunked").replace(b"HTTP/1.1", b"HTTP/1.0"), 400, "invalid_request"),
+                (request_head(self.token, "Content-Length: 9").replace(b"Host: h", b"Host: a b/c"), 400, "invalid_request"),
+                (request_head(self.token, "Content-Length: 9", "Authorization: Bearer other"), 400, "invalid_request"),
+                (request_head(self.token, "Content-Length: 9", "Content-Encoding: identity", "Content-Encoding: gzip"), 415, "invalid_request"),
                 (request_head(self.token, "Transfer-Encoding: chunked") + b"1;" + b"x" * 100_000, 400, "invalid_request"),
                 (request_head(self.token, "Content-Length: 9", path="/v1/tables/default/put?if_absent=true"), 400, "invalid_request"),
                 (request_head(self.token, "Content-Length: 9", path="/v1/tables/default/set"), 404, "unknown_path"),
@@ -76,16 +81,42 @@ class BadInput(ApiNode):
                 self.assert_refused(self.exchange(head), status, code)
 
     def test_a_header_that_would_change_the_meaning_of_a_write_is_rejected(self):
-        for header, advice in (("If-Match", "field context"), ("If-None-Match", "field if_absent"), ("Idempotency-Key", "field request_id"),
-                               ("Content-Encoding", "uncompressed")):
+        for header, advice in (("If-Match", "field context"), ("If-None-Match", "field if_absent"), ("Idempotency-Key", "field request_id")):
             self.assert_refused(self.api.call("default", "put", {"key": "header", "value": "v"}, {header: "x"}), 400, "invalid_request", advice)
+        response = self.api.call("default", "put", {"key": "header", "value": "v"}, {"Content-Encoding": "gzip"})
+        self.assert_refused(response, 415, "invalid_request", "uncompressed")
+        self.assertEqual(response.headers["Accept-Encoding"], "identity")
         self.assertFalse(self.api.ok("default", "get", key="header")["exists"])
+
+    def test_a_path_may_encode_characters_that_need_no_encoding(self):
+        for path, status in ("/v1/tables/def%61ult/get%5Fmany", 200), ("/v1/tables/default%2Fget_many", 404):
+            self.assertEqual(self.exchange(request_head(self.token, "Content-Length: 14", path=path) + b'{"keys":["k"]}').status, status)
+
+    def test_a_page_continues_only_its_own_scan(self):
+        self.api.ok("default", "put_many", items=[{"key": "paged/%d" % i, "value": "v"} for i in range(3)])
+        page = self.api.ok("default", "scan", prefix="paged/", limit=1)["page"]
+        self.assertEqual(len(self.api.ok("default", "scan", prefix="paged/", page=page)["entries"]), 2)
+        for bounds in {}, {"prefix": "p"}, {"prefix": "paged/", "to_key": "z"}:
+            self.assert_refused(self.api.call("default", "scan", {"page": page, **bounds}), 400, "invalid_request", "the same prefix")
+
+    def test_a_request_can_ask_for_base64_throughout(self):
+        for value, encoded in ("tea", "dGVh"), ("", ""):
+            self.api.ok("default", "put", key="b64", value=value)
+            for entry in (self.api.ok("default", "get", key="b64", base64=True), self.api.ok("default", "get_many", keys=["b64"], base64=True)["items"][0],
+                          self.api.ok("default", "scan", prefix="b64", base64=True)["entries"][0]):
+                self.assertEqual((entry["key_base64"], entry["value_base64"], "value" in entry), ("YjY0", encoded, False))
+
+    def test_a_refused_increment_says_when_the_counter_expires(self):
+        self.api.ok("counters", "increment", key="limited", ttl_s=1000)
+        refusal = self.api.call("counters", "increment", {"key": "limited", "max": 1}).body
+        self.assertEqual((refusal["code"], refusal["value"]), ("out_of_bounds", 1))
+        self.assertTrue(0 < refusal["expires_in_ms"] <= 1_000_000, refusal)
 
     def test_a_byte_order_mark_is_skipped(self):
         self.assertEqual(self.api.call("default", "get", b'\xef\xbb\xbf{"key":"k"}').status, 200)
 
     def test_errors_say_what_to_send_instead(self):
-        self.assert_refused(self.api.call("counters", "increment", {"key": "n", "amount": 1.0}), 400, "invalid_request", "without a decimal point")
+        self.assert_refused(self.api.call("counters", "increment", {"key": "n", "amount": 1.5}), 400, "invalid_request", "without a fraction")
         self.assertIn("its context and a new ttl_s", self.api.call("counters", "get", {"key": "n", "touch_s": 5}).body["message"])
 
     def test_a_request_id_cannot_be_reused_for_a_different_write(self):
@@ -194,7 +225,8 @@ class ConnectionLimits(ApiNode):
             follower.send("abandoned", "changes", {"position": position, "wait_ms": 30_000})
             follower.connection.sock.shutdown(socket.SHUT_WR)
             self.assertIn("closed its sending side", follower.receive().body["message"])
-        self.api.ok("abandoned", "changes", position=position, wait_ms=1)
+        self.api.ok("abandoned", "changes", position=position, wait_ms=1, share=0, shares=0)
+        self.assertEqual(metrics(self.daemon)["ashlar_waiting_clients", ""], 0)
         self.api.ok("abandoned", "put", key="k", value="v")
         self.assertEqual(self.api.ok("abandoned", "changes", position=position, wait_ms=30_000)["changes"][0]["key"], "k")
 

@@ -27,6 +27,7 @@ public:
         return followers_.defers(turn, request);
     }
     void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) override;
+    void abandon(port::Ticket ticket) { followers_.abandon(ticket); }
     void written(std::span<const Write> batch) override;
     wire::MessageTypes messages() const override {
         return wire::types_of<LogRequest, LogResponse, WatchRequest, WatchResponse, WriteNotice>();

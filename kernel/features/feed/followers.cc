@@ -475,6 +475,21 @@ void Followers::end_waits(const port::Turn& turn) {
     }
 }
 
+void Followers::abandon(port::Ticket ticket) {
+    if (calls_.empty()) return;
+    abandoned_.insert(ticket);
+    is_stirring_ = true;
+}
+
+void Followers::end_abandoned_waits(Instant now) {
+    for (auto& [id, call] : calls_) {
+        if (!abandoned_.contains(call.ticket)) continue;
+        call.wait_until = now;
+        if (call.stage == Call::Stage::idle) look_at(now, call);
+    }
+    abandoned_.clear();
+}
+
 void Followers::close(const port::Turn& turn) {
     while (!calls_.empty())
         fail_call(turn, calls_.begin()->second, fail(Code::closed, "this node is stopping; use another node"));
@@ -483,6 +498,7 @@ void Followers::close(const port::Turn& turn) {
 void Followers::pump(const port::Turn& turn) {
     const Instant now = turn.now.steady;
     expiry_clock_.observe(turn.now);
+    if (!abandoned_.empty()) end_abandoned_waits(now);
     std::erase_if(gathering_, [now](const auto& one) { return one.second <= now; });
     const auto move_on = [&](std::uint32_t id) {
         Call& call = calls_.at(id);

@@ -31,6 +31,8 @@ public:
     void lost(Instant now, NodeId node);
     /// Ends all waits, so that the followers call again and their permissions and positions are checked afresh.
     void end_waits(const port::Turn& turn);
+    /// Ends the wait of the call with this ticket, if there is one, in the next pump().
+    void abandon(port::Ticket ticket);
     /// Fails all calls, because the node is stopping.
     void close(const port::Turn& turn);
 
@@ -85,6 +87,7 @@ private:
     void fail_call(const port::Turn& turn, Call& call, Error error);
     void end_attempt(Call& call);
     void end(Call& call);
+    void end_abandoned_waits(Instant now);
     void look_at(Instant when, Call& call);
     Call* finish_read(port::Ticket ticket);
 
@@ -105,6 +108,7 @@ private:
     /// For each followed range, how long to wait for the other replicas to report the same write.
     std::map<LogClient::Share, Instant> gathering_;
     std::deque<std::uint32_t> queue_;  ///< Calls that wait until fewer attempts are running. Some may have ended.
+    std::set<port::Ticket> abandoned_;
     std::uint32_t last_id_ = 0;
     std::size_t attempts_ = 0, reads_ = 0;  ///< The numbers of attempts and of key reads in progress.
     Instant next_expiry_{0};

@@ -90,7 +90,10 @@ bool ClientHandler::refuse_call(Connection& from, View beginning, const port::Re
 }
 
 void ClientHandler::forget(port::Ticket ticket) {
-    if (const PendingCall* call = calls_.find(ticket)) calls_.answered(*call, result_disconnected);
+    if (const PendingCall* call = calls_.find(ticket)) {
+        calls_.answered(*call, result_disconnected);
+        if (call->call == port::Call::changes) calls_.abandon(ticket);
+    }
     calls_.close(ticket);
 }
 

@@ -4,6 +4,8 @@
 // arrives after that is dropped. Use the class only on the event loop.
 #pragma once
 
+#include <functional>
+
 #include "base/slab.h"
 #include "host/api/request_metrics.h"
 #include "host/thrift/reply_to.h"
@@ -59,6 +61,12 @@ public:
     /// Returns the call, or nullptr if it has been removed.
     PendingCall* find(port::Ticket ticket) { return calls_.find(slot_of(ticket)); }
     void close(port::Ticket ticket) { calls_.give_back(slot_of(ticket)); }
+    /// Tells the node that nobody awaits the answer to a call that waits for changes, so that it frees the call's
+    /// place.
+    void abandon(port::Ticket ticket) {
+        if (abandon_) abandon_(ticket);
+    }
+    void on_abandoned(std::function<void(port::Ticket)> abandon) { abandon_ = std::move(abandon); }
     /// Records the result of a client's request in the metrics. The caller must still close() the call.
     void answered(const PendingCall& call, RequestResult result) {
         if (call.is_request) requests_.answered(call.call, call.level, result, call.began);
@@ -73,6 +81,7 @@ private:
     }
     base::Slab<PendingCall> calls_;
     RequestMetrics requests_;
+    std::function<void(port::Ticket)> abandon_;
 };
 
 }  // namespace ashlar::host

@@ -167,7 +167,7 @@ Result<void> NodeHost::make_node(const Start& start) {
     if (auto served = transports_.serve(parts.self, loop_); !served) return served;
     parts.past.duplicate_at = transports_.duplicate_at();
     node_ = std::make_unique<node::Node>(std::move(parts));
-    features::attach_all(*node_, &feed_files_);
+    calls_.on_abandoned(features::attach_all(*node_, &feed_files_).abandon);
     loop_.set_node(*node_);
     access_.serve(node_->guard(), [this] { transports_.security_changed(); });
     return {};

@@ -24,7 +24,7 @@ namespace ashlar::host {
 
 struct HandshakeLimits {
     std::size_t places = 512;
-    std::size_t places_per_address = 64;
+    std::size_t places_per_address = 448;  ///< One address may be a proxy, so it can have all but an eighth.
     Duration silence = seconds(1);
 };
 

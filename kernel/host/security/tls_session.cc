@@ -96,8 +96,8 @@ TlsSession::TlsSession(std::shared_ptr<const TlsKeys> keys, Side side)
     if (session == nullptr || bio == nullptr) std::abort();  // Out of memory.
     BIO_set_data(bio, pipe_.get());
     SSL_set_bio(session, bio, bio);
-    SSL_set_verify(session, SSL_VERIFY_PEER, Pipe::verify);
-    side == Side::accepts ? SSL_set_accept_state(session) : SSL_set_connect_state(session);
+    SSL_set_verify(session, side == Side::accepts_anybody ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, Pipe::verify);
+    side == Side::connects ? SSL_set_connect_state(session) : SSL_set_accept_state(session);
 }
 
 TlsSession::~TlsSession() = default;

@@ -37,7 +37,8 @@ public:
         bool failed = false;  ///< The session has failed, and why() gives the reason.
     };
 
-    enum class Side : std::uint8_t { accepts, connects };
+    /// `accepts_anybody` does not ask the client for a certificate, so that a browser does not ask its user for one.
+    enum class Side : std::uint8_t { accepts, accepts_anybody, connects };
     /// The side that connects begins the handshake, with shake({}, out).
     explicit TlsSession(std::shared_ptr<const TlsKeys> keys, Side side = Side::accepts);
     ~TlsSession();

@@ -112,7 +112,8 @@ void fill(const thrift::MultiPutRequest& from, ParsedRequest& out) {
         port::Item item;
         copy_put_fields(one, item);
         // An invalid TTL fails this item only, not the whole batch.
-        if (one.__isset.ttl_ms ? !apply_ttl_ms(one.ttl_ms, item) : one.__isset.ttl_s && !apply_ttl(one.ttl_s, item)) {
+        const bool is_in_ms = one.__isset.ttl_ms && (one.ttl_ms != 0 || !one.__isset.ttl_s);
+        if (is_in_ms ? !apply_ttl_ms(one.ttl_ms, item) : one.__isset.ttl_s && !apply_ttl(one.ttl_s, item)) {
             item.has_ttl = true;
             item.ttl = Duration{-1};
         }
@@ -153,7 +154,7 @@ void fill(const thrift::WaitRequest& from, ParsedRequest& out) {
 void fill(const thrift::ChangesRequest& from, ParsedRequest& out) {
     port::Following& following = copy_wait_time(from, out);
     if (from.__isset.position) following.position = from.position;
-    if (from.__isset.share || from.__isset.shares) {
+    if (from.share != 0 || from.shares != 0) {
         following.share = from.share;
         following.shares = from.shares;
     }

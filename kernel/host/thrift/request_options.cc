@@ -82,7 +82,8 @@ Result<void> apply_options(const RequestOptions& options, const DeadlineRules& r
             return bad("touch_s", options.touch_s, "it must be 0 (none) to 3200000000");
         node_request.item.touch = seconds(options.touch_s);
     }
-    if (options.ttl_ms) return apply_ttl_ms(*options.ttl_ms, node_request.item);
+    if (options.ttl_ms && (*options.ttl_ms != 0 || !options.ttl_s))
+        return apply_ttl_ms(*options.ttl_ms, node_request.item);
     if (options.ttl_s) return apply_ttl(*options.ttl_s, node_request.item);
     return {};
 }

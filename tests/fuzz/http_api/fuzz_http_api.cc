@@ -26,9 +26,10 @@ boost::json::value parse_valid(View text) {
     return out;
 }
 
-/// Returns the bytes of the member NAME or NAME_base64, or none if the object has neither.
+/// Returns the bytes of the member NAME or NAME_base64, whichever is not empty.
 Bytes bytes_in(const boost::json::value& object, const std::string& name) {
-    if (const auto* text = object.as_object().if_contains(name)) return Bytes(text->as_string());
+    if (const auto* text = object.as_object().if_contains(name); text != nullptr && !text->as_string().empty())
+        return Bytes(text->as_string());
     const auto* encoded = object.as_object().if_contains(name + "_base64");
     return encoded == nullptr ? Bytes() : kit::from_base64(encoded->as_string()).value();
 }
@@ -65,7 +66,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         require(items.size() == request.items.size());
         for (std::size_t i = 0; i < items.size(); ++i) compare_item(items[i], request.items[i]);
     }
-    if (const auto* amount = object.as_object().if_contains("amount"))
+    if (const auto* amount = object.as_object().if_contains("amount"); amount != nullptr && !amount->is_double())
         require(amount->to_number<std::int64_t>() == request.node_request.increment.amount);
     return 0;
 }

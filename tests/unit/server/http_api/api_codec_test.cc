@@ -83,6 +83,27 @@ TEST(ApiDecoder, AMistakeCannotTurnAConditionalWriteIntoAnOverwrite) {
                     {{R"({"items":[{"key":"k","value":"v","if_absent":true}]})", "items[0] has the unknown field"}});
 }
 
+TEST(ApiDecoder, AcceptsTheDefaultsThatGeneratedClientsSend) {
+    for (const char* body : {R"({"keys":["a"],"keys_base64":[]})", R"({"keys":[ ],"keys_base64":["YQ=="]})"}) {
+        const DecodedBody decoded(ApiCall::get_many, body);
+        ASSERT_EQ(decoded.items.size(), 1u) << body;
+        EXPECT_EQ(decoded.items[0].key, "a");
+    }
+    for (
+        const char* body :
+        {R"({"key":"k","key_base64":"","value":"","value_base64":"dg==","ttl_s":60.0,"ttl_ms":0,"first_attempt":false})",
+         R"({"key_base64":"","key":"k","value_base64":"dg==","value":"","ttl_ms":0,"ttl_s":60})"}) {
+        const DecodedBody decoded(ApiCall::put, body);
+        EXPECT_EQ(decoded.node_request.item.key, "k") << body;
+        EXPECT_EQ(decoded.node_request.item.value, "v") << body;
+        EXPECT_EQ(decoded.node_request.item.ttl.us, seconds(60).us) << body;
+    }
+    expect_rejected(ApiCall::put, {{R"({"key":"k","value":"","value":"v"})", "more than one field value"},
+                                   {R"({"key":"k","key_base64":0,"value":"v"})", "key_base64 must be a string"},
+                                   {R"({"key":"k","value":"v","ttl_s":0.5})", "without a fraction"},
+                                   {R"({"key":"k","value":"v","ttl_s":1.})", "without a fraction"}});
+}
+
 TEST(ApiDecoder, RejectsWhatIsNotJson) {
     expect_rejected(ApiCall::get, {{"", "expected a value at its end"},
                                    {"key=k", "the body must be an object"},
