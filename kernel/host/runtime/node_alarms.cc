@@ -10,8 +10,8 @@
 namespace ashlar::host {
 namespace {
 
-/// Checks run once a second. A probe starts every 2 checks and counts as hung after 5, so detection takes up to 7 s.
-constexpr int checks_between_probes = 2, checks_until_hung = 5;
+/// Checks run once a second. A probe starts every 10 checks and counts as hung after 5, so detection takes up to 15 s.
+constexpr int checks_between_probes = 10, checks_until_hung = 5;
 constexpr int checks_after_refusal = 10;
 /// The delay at this slowdown is only 0.2 ms, so the status warns before requests become slow.
 constexpr std::uint32_t alarming_slowdown_percent = 10;
