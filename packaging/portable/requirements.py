@@ -26,6 +26,7 @@ LIBRARIES = {
 # The newest symbol versions of glibc 2.34, GCC 11, OpenSSL 3.0.0 and the systemd of Ubuntu 22.04.
 NEWEST = {"GLIBC": (2, 34), "GLIBCXX": (3, 4, 29), "CXXABI": (1, 3, 13), "GCC": (11, 0), "OPENSSL": (3, 0, 0), "LIBSYSTEMD": (249,)}
 # Kernels for arm64 have pages of up to 64 KiB, and cannot map a file whose segments are aligned to less than a page.
+# Stripping a file that patchelf has edited can also leave a segment misaligned.
 ARM64_PAGE_BYTES = 65536
 
 
@@ -75,9 +76,11 @@ def problems_of_linked(file: pathlib.Path) -> Iterator[str]:
             if library in LIBRARIES and not is_allowed(version):
                 names = [name for name, its_version, _ in symbols(file, "--dyn-syms") if its_version == version]
                 yield f"needs the version {version} of {library}" + (f", for {', '.join(names)}" if names else "")
-    alignments = re.findall(r"^ +LOAD .* (0x\w+)$", output_of("readelf", "--wide", "--program-headers", file), re.M)
-    if is_arm64(file) and any(int(alignment, 16) < ARM64_PAGE_BYTES for alignment in alignments):
-        yield f"has a segment that is not aligned to {ARM64_PAGE_BYTES} bytes"
+    headers = output_of("readelf", "--wide", "--program-headers", file)
+    segments = [[int(number, 16) for number in found] for found in re.findall(r"^ +LOAD +(0x\w+) (0x\w+) .* (0x\w+)$", headers, re.M)]
+    page = ARM64_PAGE_BYTES if is_arm64(file) else 4096
+    if any(alignment < page or (address - offset) % page for offset, address, alignment in segments):
+        yield f"has a segment that is not aligned to {page} bytes"
 
 
 @functools.cache

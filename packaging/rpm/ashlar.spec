@@ -114,6 +114,12 @@ packaging/stage %{_vpath_builddir} %{buildroot}
 %endif
 rm %{buildroot}/contracts
 
+%if 0%{?ashlar_build:1}
+# The files have been stripped by now.
+%check
+packaging/portable/requirements.py check %{buildroot}%{_bindir} %{buildroot}%{_sbindir} %{buildroot}%{_libexecdir} %{buildroot}/usr/lib/%{ashlar_triplet}
+%endif
+
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
   systemctl stop ashlar-backup.timer ashlar-backup.service ashlar-autoscale.service 'ashlar-mirror@*.service' || :

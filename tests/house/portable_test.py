@@ -62,6 +62,10 @@ class Requirements(unittest.TestCase):
         subprocess.run(["ar", "cr", "libcode.a", "code.o"], cwd=self.directory, check=True)
         self.assert_rejected("libcode.a needs the symbol arc4random")
 
+    def test_a_segment_that_cannot_be_mapped_is_rejected(self) -> None:
+        self.build("module.so", "getpid", "-shared", "-Wl,-z,max-page-size=16,-z,common-page-size=16")
+        self.assert_rejected("has a segment that is not aligned to 4096 bytes")
+
     def test_an_empty_directory_does_not_pass(self) -> None:
         self.assert_rejected("found no program or library")
 

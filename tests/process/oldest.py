@@ -34,7 +34,7 @@ def oldest_root(workspace):
     glibc, = glob.glob(RUNTIME + "/*/sysroot/lib64")
     # Later files replace earlier ones, so nothing of this machine's glibc remains.
     for path in (systemd, *re.findall(r"=> (/\S+)", run("ldd", systemd)),
-                 *(glibc + "/" + name for name in ("ld-linux-x86-64.so.2", "libc.so.6", "libm.so.6", "libpthread.so.0", "libdl.so.2")),
+                 *(glibc + "/" + name for name in ("ld-linux-x86-64.so.2", "libc.so.6", "libm.so.6", "libpthread.so.0", "libdl.so.2", "librt.so.1")),
                  *(RUNTIME + "/lib/" + name for name in ("libstdc++.so.6", "libgcc_s.so.1", "libssl.so.3", "libcrypto.so.3"))):
         shutil.copy(path, base + "/usr/lib64")
     assert "version 2.34" in run("chroot", base, "/lib64/libc.so.6")
