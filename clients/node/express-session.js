@@ -3,11 +3,14 @@
 // A session that has ended is replaced by an end marker. When siblings are merged, the marker wins over any write from a request that was
 // still in progress, so the session never comes back.
 
-const { AshlarError, CODES, isWriteRefused, Rejected } = require('./lib/errors.js')
+const api = require('./lib/api.js')
+const { inside } = require('./lib/entry.js')
+const { AshlarError, CODES, isCrowded, isWriteRefused, Rejected } = require('./lib/errors.js')
 const { SPARE } = require('./lib/expiry.js')
-const { divided, growsTooLarge, saveInParts, waitForParts } = require('./lib/session-parts.js')
+const { IS_MERGED } = require('./lib/options.js')
+const { waitForParts } = require('./lib/session-parts.js')
 const { Predecessor, snapshot } = require('./lib/session-predecessor.js')
-const { changed, codec, compressed, joined, valuesOf } = require('./lib/session-records.js')
+const { changed, codec, compressed, growsTooLarge, joined, valuesOf } = require('./lib/session-records.js')
 const { connect } = require('./lib/store.js')
 
 /** @typedef {import('./lib/session-records.js').SessionRecord} SessionRecord */
@@ -31,6 +34,10 @@ const DRIFT_MS = 50
 /** How often, and at what interval, a duplicate login request polls for the new session that the first request is about to save. */
 const [SUCCESSOR_READS, SUCCESSOR_PAUSE_MS] = [20, 50]
 
+/** The number of attempts of a save that fails because many others have been written since its read. */
+const SAVES = 20
+/** The size in characters above which the saves of a session take turns. */
+const LARGE = 10 << 10
 /** The number of sessions that clear() ends with one request. */
 const BATCH = 1000
 
@@ -63,12 +70,8 @@ function unlessOurs(why) {
   if (!(why instanceof AshlarError)) throw why
 }
 
-/**
- * Whether the nodes have rejected a record as too large. After a lost response, the rejection of the retry arrives as
- * OutcomeUnknown.
- * @param {any} why
- */
-const isTooLarge = why => why instanceof AshlarError && ['entry_too_large', 'request_too_large', 'siblings_too_large'].includes(why.reason)
+/** @param {any} why */
+const isOvertaken = why => why instanceof AshlarError && (isCrowded(why) || why.reason === api.REASON_OUTCOME_UNKNOWN)
 
 /** @param {any} entry @returns {boolean} */
 const isLive = entry => Boolean(entry.value?.keys) && (entry.value.until ?? Infinity) > Date.now()
@@ -85,6 +88,8 @@ function sessionStore(session, options = {}) {
   const loaded = new WeakMap()
   /** @type {WeakMap<object, Predecessor>} for each regenerated session that has not been saved yet, the session that it replaces */
   const predecessors = new WeakMap()
+  /** @type {Map<string, Promise<unknown>>} */
+  const lastSaves = new Map()
 
   /**
    * Returns a session's lifetime in milliseconds. A cookie that lasts until the browser closes has neither `originalMaxAge` nor `expires`.
@@ -112,9 +117,9 @@ function sessionStore(session, options = {}) {
   }
 
   /**
-   * Saves changes to a session's keys. If the record is too large, this retries without the tombstones of removed keys, and then with
-   * compression. If concurrent writes have made it too large even for that, it is stored in parts. So is a session with keys that are
-   * `carried` over from its old ID. The TTL follows from the stored cookie, which another request may have changed.
+   * Saves changes to a session's keys with one write. A record that is too large is stored without the tombstones of removed keys, or
+   * compressed. If that is not enough, it gets the limit of a merged value, provided that the cause is concurrent writes or the keys that
+   * are `carried` over from its old ID. The TTL follows from the stored cookie, which another request may have changed.
    * @param {any} entry
    * @param {Map<string, any>} written
    * @param {string[]} removed
@@ -127,23 +132,19 @@ function sessionStore(session, options = {}) {
     if (life <= 0) return markEnded(entry)
     const records = (Object.keys(whole.keys).length > Object.keys(lean.keys).length ? [whole, lean] : [whole])
       .map(one => ({ life, ...one, ...life < EXACT_BELOW_MS && { until: Date.now() + life } }))
-    let rejection
-    for (const form of [...records, ...records.map(compressed)]) {
-      entry.value = form
-      try {
-        return await table.save(entry, { ttl: secondsOf(life * SPARE) })
-      } catch (why) {
-        entry.value = there
-        if (!isTooLarge(why)) throw why
-        rejection = why
-      }
+    const { kind, key, found } = inside(entry)
+    const fits = (/** @type {Buffer} */ data) => key.length + data.length <= kind.store.entryLimit
+    const fitting = [...records, ...records.map(compressed)].find(form => fits(codec.encode(form)))
+    const own = [...written].filter(([name]) => !carried.includes(name)).map(([name]) => [name, whole.keys[name]])
+    const isMerged = !fitting && fits(codec.encode(compressed({ life, keys: Object.fromEntries(own) }))) &&
+      (carried.length > 0 || ((found.length > 1 || !found.every(fits)) && !growsTooLarge(there, records[0])))
+    entry.value = fitting ?? compressed(records[0])
+    try {
+      await table.save(entry, { ttl: secondsOf(life * SPARE), [IS_MERGED]: isMerged })
+    } catch (why) {
+      entry.value = there
+      throw why
     }
-    const isMerged = entry.siblings.length > 1 || entry.siblings[0]?.parts // If read() has just saved the entry, it holds only the head.
-    const mayDivide = carried.length > 0 || (isMerged && !growsTooLarge(there, records[0]))
-    const division = mayDivide && divided(entry, records[0], carried)
-    if (!division) throw rejection
-    await saveInParts(table, entry, division, secondsOf(life * SPARE))
-    entry.value = records[0]
   }
 
   /** @param {any} entry @param {string} [next] the session's new ID */
@@ -200,7 +201,7 @@ function sessionStore(session, options = {}) {
    * @param {boolean} withKeys
    * @param {string[]} [carried] the keys that were copied from the session's old ID
    */
-  async function save(id, data, withKeys, carried) {
+  async function saveOnce(id, data, withKeys, carried) {
     const was = loaded.get(data)
     const now = snapshot(data)
     const differs = withKeys ? [...now.parts].filter(([key, value]) => was?.parts.get(key) !== value) : []
@@ -226,6 +227,34 @@ function sessionStore(session, options = {}) {
     if (withKeys || was) loaded.set(data, { ...now, ...was && !withKeys && { parts: was.parts }, until: untilOf(entry), life: entry.value.life })
     // The TTL has changed, so read again to merge any concurrent sibling that still has the old TTL. A failure here is harmless.
     if (lifeBefore !== undefined && lifeBefore !== entry.value.life) await read(id).catch(unlessOurs)
+  }
+
+  /** @type {typeof saveOnce} */
+  async function saveWithRetries(...request) {
+    for (let attempt = 1; ; ++attempt) {
+      try {
+        return await saveOnce(...request)
+      } catch (why) {
+        if (attempt === SAVES || !isOvertaken(why)) throw why
+      }
+    }
+  }
+
+  /**
+   * The saves of a large session take turns. Concurrent ones are correct too, but each leaves a sibling, and the nodes rewrite all siblings
+   * for every write. If a save fails, all waiting ones start at once, so that their timeouts do not add up.
+   * @param {string} id @param {any} data @param {boolean} withKeys @param {string[]} [carried]
+   */
+  function save(id, data, withKeys, carried) {
+    const work = () => saveWithRetries(id, data, withKeys, carried)
+    if (!withKeys || [...loaded.get(data)?.parts.values() ?? []].reduce((sum, part) => sum + part.length, 0) <= LARGE) return work()
+    const previous = lastSaves.get(id) ?? Promise.resolve()
+    const own = previous.then(work, work)
+    /** @type {Promise<unknown>} */
+    const turn = Promise.all([previous, own]).finally(() => lastSaves.get(id) === turn && lastSaves.delete(id))
+    lastSaves.set(id, turn)
+    turn.catch(() => {})
+    return own
   }
 
   /**
@@ -256,7 +285,7 @@ function sessionStore(session, options = {}) {
     } catch (why) {
       // The old session has already ended. If the new session is too large, save at least the keys that were copied from the old session.
       const kept = Object.fromEntries(['cookie', ...carried].map(key => [key, data[key]]))
-      if (carried.length && (why instanceof Rejected || isTooLarge(why))) await save(id, kept, true, carried).catch(unlessOurs)
+      if (carried.length && (why instanceof Rejected || /** @type {any} */ (why).reason === api.REASON_ENTRY_TOO_LARGE)) await save(id, kept, true, carried).catch(unlessOurs)
       throw why
     }
   }

@@ -45,7 +45,7 @@ UNUSED = {
     "RequestOptions.repeated": "sent with a repeat: the case retry-gets-the-result-of-the-first-attempt",
     **{"RequestOptions." + name: "sent only by `ashlar table mirror`" for name in ("follower", "mirror_term", "mirror_until_us", "mirror_protects")},
     "RequestOptions.copied_until_us": "for imports, restores and mirrors",
-    "RequestOptions.merged_value": "as above",
+    "RequestOptions.merged_value": "sent by the session stores alone: tests/process/cases_sessions_parts.py",
     "PutIfRequest.only_serial": "sent to serial tables alone: the case create-has-one-winner",
     **{"SettleRequest." + name: "sent after a lost answer: the case unknown-outcome-is-settled" for name in ("table", "key", "request_id", "options")},
     "IncrementRequest.only_existing": "sent by the Python library's cache backends alone: tests/process/cases_caches.py",

@@ -125,6 +125,9 @@ class TwoClusters(unittest.TestCase):
         value = b"x" * 30_000
         with Store(self.east.client_port) as store:
             store.put(PutRequest(table="merged", key=b"k", value=value, overwrite=True, options=RequestOptions(merged_value=True)))
+            siblings = [letter * 30_000 for letter in (b"a", b"b", b"c")]  # as concurrent saves of a large session leave them
+            for sibling in siblings:
+                store.put(PutRequest(table="merged", key=b"session", value=sibling, ttl_s=3600, options=RequestOptions(merged_value=True)))
         self.mirror("merged")
         export, backups = self.workspace.file("merged.jsonl", ok(self.source, "export", "-t", "merged")), self.workspace.file("merged-backups")
         ok(self.source, "import", export, "-t", "imported", "--create-table")
@@ -132,6 +135,8 @@ class TwoClusters(unittest.TestCase):
         ok(self.source, "backup", "restore", "--from", backups, "-t", "merged", "--into", "restored")
         for cli, table in (self.target, "merged"), (self.source, "imported"), (self.source, "restored"):
             self.assertEqual(cli("get", "k", "-t", table).stdout, value, table)
+            with Store((self.west if cli is self.target else self.east).client_port) as store:
+                self.assertEqual(sorted(one.value for one in store.get(GetRequest(table=table, key=b"session")).values), siblings, table)
 
     def test_a_mirror_marks_its_retry_or_dates_a_new_copy_after_a_lost_response(self):
         def options_of(frame):

@@ -18,13 +18,13 @@ from cluster import QUICK, Cluster
 from harness import Workspace, closed_port, wait_until
 from session_apps import MODULES, NODE, AsgiApp, DjangoApp, ExpressApp, FlaskApp
 from session_moves import KeptAtLogin, OwnCookie
-from session_rules import Framework, OwnLifetime
+from session_rules import Burst, Framework, OnCluster, OwnLifetime
 
 
 def setUpModule():
     workspace = Workspace()
     unittest.addModuleCleanup(workspace.close)
-    cluster = Framework.cluster = Cluster(workspace, **QUICK).start()
+    cluster = OnCluster.cluster = Cluster(workspace, **QUICK).start()
     with cluster.operator(0) as operator:
         operator.create_table(admin.CreateTableRequest(name="sessions"))
     cluster.wait_table("sessions")
@@ -74,7 +74,15 @@ with app.test_request_context(headers={"Cookie": "session=" + sys.argv[1]}):
             self.assertRegex(ann["set"], "Secure.*Partitioned")
 
 
-class Starlette(Framework, KeptAtLogin, OwnCookie, AsgiApp, unittest.TestCase):
+@unittest.skipIf(importlib.util.find_spec("flask") is None, "there is no Flask here: apt install python3-flask")
+class FlaskBurst(Burst, FlaskApp, unittest.TestCase):
+    def test_a_hundred_saves_that_do_not_take_turns_lose_nothing_either(self):
+        """Those of different processes cannot."""
+        with mock.patch("ashlar._sessions.LARGE", 1 << 30):
+            self.test_a_hundred_concurrent_saves_of_a_large_session_lose_nothing_while_its_node_is_killed()
+
+
+class Starlette(Framework, Burst, KeptAtLogin, OwnCookie, AsgiApp, unittest.TestCase):
     word = "ashlar.starlette"
     test_the_released_library_can_read_and_change_the_same_sessions = None  # The released library has no adapter for Starlette.
     test_a_node_can_be_killed_without_losing_a_session = None  # The Flask class runs this case, and both adapters make the same calls.
@@ -98,7 +106,7 @@ class Starlette(Framework, KeptAtLogin, OwnCookie, AsgiApp, unittest.TestCase):
 
 
 @unittest.skipIf(importlib.util.find_spec("django") is None, "there is no Django here: apt install python3-django")
-class Django(Framework, KeptAtLogin, OwnLifetime, DjangoApp, unittest.TestCase):
+class Django(Framework, Burst, KeptAtLogin, OwnLifetime, DjangoApp, unittest.TestCase):
     word = "ashlar.django"
     released = [sys.executable, "-c", """
 import sys
@@ -190,7 +198,7 @@ session.save()
 
 @unittest.skipUnless(shutil.which("node") and os.path.isdir(os.path.join(MODULES, "express-session")),
                      "there is no Express here: tools/setup --packages-only languages npm installs it")
-class Express(Framework, OwnLifetime, ExpressApp, unittest.TestCase):
+class Express(Framework, Burst, OwnLifetime, ExpressApp, unittest.TestCase):
     released = ["node", "-e", """
 const { sessionStore } = require('./clients/node/express-session.js')
 const store = sessionStore(require('express-session'), { store: require('./clients/node').connect(undefined, { timeout: 30_000 }) })
@@ -254,4 +262,5 @@ class ExpressResaves(Express):
 
     resave = "true"
     test_a_node_can_be_killed_without_losing_a_session = test_the_example_of_the_readme_works = None
+    test_a_hundred_concurrent_saves_of_a_large_session_lose_nothing_while_its_node_is_killed = None
     test_the_released_library_can_read_and_change_the_same_sessions = test_the_methods_all_length_and_clear_affect_only_live_express_sessions = None

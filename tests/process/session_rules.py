@@ -1,6 +1,7 @@
 """Rules that the session stores of all frameworks must follow. cases_sessions.py combines these tests with the applications of
 session_apps.py."""
 
+import concurrent.futures
 import contextlib
 import copy
 import functools
@@ -46,12 +47,44 @@ class Visitors:
         return ann, values
 
 
-class Framework(Visitors):
-    """Tests for every framework. `request` returns the session as a dict, after the application has set the key `add`."""
+class OnCluster(Visitors):
+    """Starts an application on the nodes in `cluster`."""
 
     @classmethod
     def setUpClass(cls):
         cls.start(cls.cluster.daemons[0].endpoint)
+
+    @functools.cached_property
+    def table(self):
+        sys.path.append(PYTHON)
+        import ashlar
+        return ashlar.connect(self.cluster.daemons[0].endpoint, timeout=30).table("sessions", merge=max)
+
+
+class Burst(OnCluster):
+    """A case that is too slow for the quick set."""
+
+    def test_a_hundred_concurrent_saves_of_a_large_session_lose_nothing_while_its_node_is_killed(self):
+        (ann, values), nodes = self.merged_beyond_the_limit(), []
+        import ashlar
+        with ashlar.connect(self.cluster.daemons[0].endpoint, timeout=30, on_call=lambda event: nodes.append(event.node)) as store:
+            store.table("sessions", merge=max).get(self.name_of(ann))
+        victim, loaded = [one.endpoint for one in self.cluster.daemons].index(nodes[-1]), threading.Barrier(100, timeout=PATIENCE_S)
+        self.addCleanup(self.cluster.heal)
+        with concurrent.futures.ThreadPoolExecutor(100) as threads:
+            saves = [threads.submit(self.request, self.client(ann), add="item%d" % at, wait=loaded.wait) for at in range(100)]
+            next(concurrent.futures.as_completed(saves))
+            self.cluster.kill(victim)
+        self.assertEqual([at for at, save in enumerate(saves) if save.result() != {**values, "item%d" % at: "x"}], [])
+        values.update({"item%d" % at: "x" for at in range(100)})
+        self.assertEqual(self.request(ann), values)
+        self.cluster.heal()
+        self.request(ann, add="cart")
+        self.assertEqual((self.request(ann), len(self.stored(ann).siblings)), ({**values, "cart": "x"}, 1))
+
+
+class Framework(OnCluster):
+    """Tests for every framework. `request` returns the session as a dict, after the application has set the key `add`."""
 
     def test_requests_that_run_concurrently_lose_no_change(self):
         ann = self.visitor(add="name")
@@ -120,7 +153,7 @@ class Framework(Visitors):
         for value in "0123456789":
             self.request(ann, add="user", value=value)
             self.assertEqual(self.request(ann), {**values, "user": value})
-        self.assertLessEqual(len(self.stored(ann).siblings), 5)
+        self.assertEqual(len(self.stored(ann).siblings), 1)
         import ashlar
         for name in "defghi":  # The last one would take the session beyond 64 KiB.
             with contextlib.suppress(ashlar.Rejected):  # The frameworks report the failure in different ways.
@@ -135,7 +168,7 @@ class Framework(Visitors):
         ann, values = self.merged_beyond_the_limit(copies=34)
         self.request(ann, remove="user")
         self.assertEqual(self.request(ann), {name: values[name] for name in "abc"})
-        self.assertLessEqual(len(self.stored(ann).siblings), 5)
+        self.assertEqual(len(self.stored(ann).siblings), 1)
 
     def test_a_login_keeps_a_session_that_has_merged_beyond_the_size_limit(self):
         ann, values = self.merged_beyond_the_limit()
@@ -229,12 +262,6 @@ class Framework(Visitors):
         finally:
             self.cluster.restart(1)
             self.cluster.wait_settled()
-
-    @functools.cached_property
-    def table(self):
-        sys.path.append(PYTHON)
-        import ashlar
-        return ashlar.connect(self.cluster.daemons[0].endpoint, timeout=30).table("sessions", merge=max)
 
     def life_of(self, client):
         """Returns the seconds that the longest-lived sibling has left, rounded to a minute."""

@@ -67,7 +67,7 @@ module.exports = Object.freeze({
   PutResponse: Object.freeze({ context: 2, achieved: 3, sum: 4 }),
   RemoveRequest: Object.freeze({ context: 3, options: 4 }),
   RemoveResponse: Object.freeze({ context: 2, achieved: 3, found: 4 }),
-  RequestOptions: Object.freeze({ consistency: 1, timeout_ms: 2, request_id: 4, traceparent: 5, repeated: 6 }),
+  RequestOptions: Object.freeze({ consistency: 1, timeout_ms: 2, request_id: 4, traceparent: 5, repeated: 6, merged_value: 12 }),
   RingClaim: Object.freeze({ first: 1, owner: 2 }),
   RingMember: Object.freeze({ node: 1, address: 2, datacentre: 3 }),
   RingRequest: Object.freeze({ epoch: 1, addresses: 2 }),

@@ -51,6 +51,7 @@ const FAR_OPENING_MS = 100
  * @property {boolean} [write]
  * @property {boolean} [overwrites] the write has no causal context, so a retry could replace what others have written since the first
  *   attempt
+ * @property {boolean} [isMerged] the value was merged from siblings, and therefore has a higher size limit
  * @property {Buffer} [id] the request ID, if several calls share one, as the parts of a batch do
  * @property {boolean} [repeated] an earlier call with the same ID may have applied part of this batch
  * @property {(value: bigint) => number | bigint} [settled] converts the result that `settle` reports for an increment
@@ -252,6 +253,7 @@ class Caller {
             writer.bytes(api.RequestOptions.request_id, id)
             if (traceparent) writer.bytes(api.RequestOptions.traceparent, Buffer.from(traceparent))
             writer.flag(api.RequestOptions.repeated, unsure || request.repeated || undefined)
+            writer.flag(api.RequestOptions.merged_value, request.isMerged || undefined)
             writer.stop()
           }, hello)
           connection.send(writer, answerMs + waitMs, resolve, reject)

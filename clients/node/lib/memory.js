@@ -22,6 +22,7 @@ const PAGE = '\xa5page' // a scan's page token is this prefix followed by the la
 
 // The default limits of a node.
 const [ENTRY_BYTES, ENTRY_BYTES_MIN, ENTRY_BYTES_MAX] = [10 * 1024, 64, 4 << 20]
+const [MERGED_ENTRIES, MERGED_BYTES_MAX] = [100, 2 << 20] // A merged value may be as large as this many entries, up to this size.
 const SIBLINGS_MAX = 100
 const TABLES_MAX = 1024
 const TTL_MAX = 1000n * 366n * 86_400n
@@ -173,13 +174,14 @@ class Place {
     return found
   }
 
-  /** @param {Fields} wanted @param {Buffer} [value] */
-  entry(wanted, value = NOTHING) {
+  /** @param {Fields} wanted @param {Buffer} [value] @param {boolean} [isMerged] */
+  entry(wanted, value = NOTHING, isMerged = false) {
     const table = this.table(wanted)
     if (!wanted[KEY].length) throw refused('the key must not be empty')
     const size = wanted[KEY].length + value.length
-    if (size > this.entryBytes) {
-      throw refusedAs(api.REASON_ENTRY_TOO_LARGE, `key and value have ${size} bytes together, over the limit of ${this.entryBytes} (limits.entry_bytes): ` +
+    const limit = Math.max(this.entryBytes, isMerged ? Math.min(MERGED_ENTRIES * this.entryBytes, MERGED_BYTES_MAX) : 0)
+    if (size > limit) {
+      throw refusedAs(api.REASON_ENTRY_TOO_LARGE, `key and value have ${size} bytes together, over the limit of ${limit} (limits.entry_bytes): ` +
         'if your nodes allow more, connect to memory://?entry_bytes=N')
     }
     return table
@@ -226,7 +228,7 @@ class Place {
   /** @param {Fields} wanted @returns {Fields} */
   put(wanted) {
     const value = wanted[api.PutRequest.value]
-    const table = this.entry(wanted, value)
+    const table = this.entry(wanted, value, wanted[api.PutRequest.options]?.[api.RequestOptions.merged_value])
     if (table.resolver === 'crdt' && value.subarray(0, MAGIC.length).equals(MAGIC)) return this.operate(table, wanted)
     if (wanted[api.PutRequest.operation]) {
       throw refusedAs(api.REASON_NOT_CRDT_TABLE, "this is not a CRDT table: create one with createTable(name, { resolver: 'crdt' })")
@@ -407,7 +409,12 @@ class MemoryCaller extends Caller {
     await limit.wait((/** @type {(done: any) => void} */ resolve) => { nextTurn().then(resolve) }).catch(why => { throw interrupted(limit, why) })
     const writer = new Writer(request.size + 64)
     writer.begin(call, 0)
-    request.fields(writer, () => {}, HELLO)
+    request.fields(writer, options => {
+      if (!request.isMerged) return
+      writer.struct(options)
+      writer.flag(api.RequestOptions.merged_value, true)
+      writer.stop()
+    }, HELLO)
     const reader = new Reader(writer.end())
     reader.at = 4 + 4 + 4 + call.length + 4 + 3
     const began = performance.now()

@@ -14,6 +14,9 @@ const LEVELS = new Map([['one', api.LEVEL_ONE], ['two', api.LEVEL_TWO], ['three'
   ['all', api.LEVEL_ALL], ['local_one', api.LEVEL_LOCAL_ONE], ['local_quorum', api.LEVEL_LOCAL_QUORUM],
   ['each_quorum', api.LEVEL_EACH_QUORUM], ['any', api.LEVEL_ANY]])
 
+/** The session store's private option of save(), which asks for the higher size limit of a value that was merged from siblings. */
+const IS_MERGED = Symbol('isMerged')
+
 const OF_A_CALL = ['timeout', 'signal', 'consistency']
 const OF_A_RANGE = [...OF_A_CALL, 'prefix', 'from', 'to']
 /** The options that each kind of call accepts. */
@@ -79,4 +82,4 @@ function check(options, where) {
   }
 }
 
-module.exports = { LEVELS, OPTIONS, check, inSeconds }
+module.exports = { IS_MERGED, LEVELS, OPTIONS, check, inSeconds }

@@ -5,7 +5,7 @@ const { CODES, isWriteRefused, OutcomeUnknown, Rejected, Unavailable } = require
 const { encoded, Entry, inside, removed, written } = require('./entry.js')
 const { expiry, lifetime, SPARE } = require('./expiry.js')
 const { hookFailed } = require('./log.js')
-const { check } = require('./options.js')
+const { check, IS_MERGED } = require('./options.js')
 const { observe } = require('./timing.js')
 const { valuesOf } = require('./values.js')
 
@@ -127,7 +127,7 @@ class Requests {
    */
   call(call, key, options, limit, more) {
     // The properties are listed one by one, because spread syntax is slow.
-    const { fields, achieved, write, overwrites, operation, settled, size = 0 } = more
+    const { fields, achieved, write, overwrites, operation, isMerged, settled, size = 0 } = more
     return this.caller.call({
       call,
       table: this.name,
@@ -137,6 +137,7 @@ class Requests {
       write,
       overwrites,
       operation,
+      isMerged,
       settled,
       size: this.nameBytes.length + key.length + size,
       fields: (writer, request, hello) => {
@@ -289,6 +290,7 @@ class Requests {
     await this.ready(key, options, limit)
     const { good, unsure } = await this.call(at.call, key, options, limit, {
       write: true,
+      isMerged: /** @type {any} */ (options)?.[IS_MERGED],
       achieved: at.achieved,
       size: data.length + context.length,
       fields: (writer, request) => {

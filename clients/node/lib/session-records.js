@@ -29,6 +29,8 @@ const TOMBSTONE_AGE_US = 3_600_000_000
 const [TOMBSTONE_BYTES, TOMBSTONE_OVERHEAD] = [1024, 24]
 const COMPRESSED = Buffer.from('\0z')
 const EXPANDED_MAX = 16 << 20
+/** The size in characters up to which a session that exceeds limits.entry_bytes may keep growing. */
+const GROWN_MAX = 64 << 10
 
 /** The records to store in compressed form. Libraries before 0.8 cannot read that form, so only oversized records are compressed. */
 const toCompress = new WeakSet()
@@ -64,6 +66,17 @@ const codec = {
 /** @param {SessionRecord | undefined} record @returns {{ [name: string]: any }} */
 const valuesOf = record => Object.fromEntries(Object.entries(record?.keys ?? {}).filter(([, item]) => item.length > 1).map(([name, item]) => [name, item[1]]))
 
+/**
+ * Whether a change enlarges a session beyond GROWN_MAX. One that removes or shortens a key never counts, as it may be a logout.
+ * @param {SessionRecord} before
+ * @param {SessionRecord} after
+ */
+function growsTooLarge(before, after) {
+  const [old, now] = [before, after].map(record => new Map(Object.entries(valuesOf(record)).map(([name, value]) => [name, JSON.stringify(value).length])))
+  const [oldBytes, bytes] = [old, now].map(sizes => [...sizes.values()].reduce((sum, size) => sum + size, 0))
+  return bytes > Math.max(oldBytes, GROWN_MAX) && [...old].every(([name, size]) => (now.get(name) ?? 0) >= size)
+}
+
 /** @param {Item} a @param {Item} b */
 const later = (a, b) => a[0] > b[0] || (a[0] === b[0] && JSON.stringify(a) > JSON.stringify(b))
 
@@ -78,10 +91,11 @@ function joined(all) {
   const markers = all.filter(one => one.ended)
   if (markers.length) return { life, ended: true, ...markers.every(one => one.next) && { next: markers.map(one => one.next).sort()[0] } }
   const sessions = all.filter(one => one.keys)
+  const withFloor = sessions.filter(one => one.floor)
   /** @type {Map<string, Item>} */
   const keys = new Map()
   for (const [name, item] of sessions.flatMap(one => Object.entries(one.keys ?? {}))) {
-    if (sessions.some(one => !Object.hasOwn(one.keys ?? {}, name) && item[0] <= (one.floor ?? 0))) continue
+    if (withFloor.some(one => !Object.hasOwn(one.keys ?? {}, name) && item[0] <= (one.floor ?? 0))) continue
     const other = keys.get(name)
     if (!other || later(item, other)) keys.set(name, item)
   }
@@ -103,7 +117,7 @@ function changed(record, written, removed, room = TOMBSTONE_BYTES) {
   // The timestamp must be later than all those in the record, even if other machines' clocks are ahead.
   const stamp = [...before.values()].reduce((last, item) => Math.max(last, item[0] + 1), Math.max(Date.now() * 1000, floor + 1))
   const keys = new Map([...before].filter(([, item]) => item.length > 1 || stamp - item[0] < TOMBSTONE_AGE_US))
-  for (const name of removed) if (before.get(name)?.length !== 1) keys.set(name, [stamp]) // A missing key may be in a part that is on its way.
+  for (const name of removed) if (before.get(name)?.length !== 1) keys.set(name, [stamp]) // A missing key may be in a write that is on its way.
   for (const [name, value] of written) keys.set(name, [stamp, value])
   for (const [name] of [...keys].filter(([, item]) => item.length === 1).sort(([, a], [, b]) => b[0] - a[0])) {
     room -= name.length + TOMBSTONE_OVERHEAD
@@ -114,4 +128,4 @@ function changed(record, written, removed, room = TOMBSTONE_BYTES) {
   return { keys: Object.fromEntries(keys), ...floor && { floor } }
 }
 
-module.exports = { changed, codec, compressed, joined, valuesOf }
+module.exports = { changed, codec, compressed, growsTooLarge, joined, valuesOf }

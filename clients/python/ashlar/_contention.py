@@ -72,22 +72,22 @@ class Contention:
 
 
 class Contender:
-    """The place in the queue and the backoff state of one call of update()."""
+    """The place in the queue and the backoff state of one call of update(), or of one save of a large session."""
 
     def __init__(self, shared: Contention, subject: Subject) -> None:
         self.shared, self.subject, self.began = shared, subject, shared.clock()
         self.turn: "Future[None]" = Future()
         self.queued, self.conflicts, self.window = False, 0, 0.0
 
-    def queue_up(self, until: float) -> Generator[Union[Wait, float], None, bool]:
+    def queue_up(self, until: float, stall: float = STALL) -> Generator[Union[Wait, float], None, bool]:
         """Waits for this call's turn, and returns False if the turn has not come by `until`."""
         shared, self.queued = self.shared, True
         queue = shared.join(self.subject, self.turn)
         while not self.turn.done():
             if shared.clock() >= until:
                 return False
-            yield Wait(self.turn, max(min(queue.moved + STALL, until) - shared.clock(), 0.001))
-            shared.skip_stalled(self.subject, queue)
+            yield Wait(self.turn, max(min(queue.moved + stall, until) - shared.clock(), 0.001))
+            shared.skip_stalled(self.subject, queue, stall)
         window, ended = shared.windows.get(self.subject, (0.0, 0.0))
         now = shared.clock()
         if window and now < ended + FORGET:

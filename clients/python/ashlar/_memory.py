@@ -31,6 +31,7 @@ PAGE = b"\xa5page"  # the prefix of a scan's page token, which continues with th
 
 # The default limits of a node.
 ENTRY_BYTES, ENTRY_BYTES_RANGE = 10 * 1024, range(64, (4 << 20) + 1)
+MERGED_ENTRIES, MERGED_BYTES_MAX = 100, 2 << 20  # A merged value may be as large as this many entries, up to this size.
 SIBLINGS_MAX = 100
 TABLES_MAX = 1024
 TTL_MAX = 1000 * 366 * 86400
@@ -105,13 +106,14 @@ class Place:
             raise Refused(NOT_FOUND, f"table {name} does not exist: create it with create_table(\"{name}\")")
         return self.tables[name]
 
-    def entry(self, wanted: Fields, at: int, value: bytes = b"") -> Tuple[Table, bytes]:
+    def entry(self, wanted: Fields, at: int, value: bytes = b"", is_merged: bool = False) -> Tuple[Table, bytes]:
         """Returns the table and the validated key of a request. `at` is the ID of the key's field."""
         table, key = self.table(wanted), wanted[at]
         if not key:
             raise Refused(INVALID_REQUEST, "the key must not be empty")
-        if len(key) + len(value) > self.entry_bytes:
-            raise Refused(INVALID_REQUEST, f"key and value have {len(key) + len(value)} bytes together, over the limit of {self.entry_bytes} "
+        limit = max(self.entry_bytes, min(MERGED_ENTRIES * self.entry_bytes, MERGED_BYTES_MAX)) if is_merged else self.entry_bytes
+        if len(key) + len(value) > limit:
+            raise Refused(INVALID_REQUEST, f"key and value have {len(key) + len(value)} bytes together, over the limit of {limit} "
                                            "(limits.entry_bytes): if your nodes allow more, connect to memory://?entry_bytes=N", api.REASON_ENTRY_TOO_LARGE)
         return table, key
 
@@ -196,7 +198,7 @@ class Place:
 
     def put(self, wanted: Fields) -> Fields:
         value = wanted[api.PUT_REQUEST_VALUE]
-        table, key = self.entry(wanted, api.PUT_REQUEST_KEY, value)
+        table, key = self.entry(wanted, api.PUT_REQUEST_KEY, value, api.REQUEST_OPTIONS_MERGED_VALUE in wanted.get(api.PUT_REQUEST_OPTIONS, {}))
         if table.resolver == "crdt" and value.startswith(MARK):
             return self.operate(table, key, value)
         if wanted.get(api.PUT_REQUEST_OPERATION):

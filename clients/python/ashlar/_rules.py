@@ -34,6 +34,7 @@ TAIL = 0.1            # seconds that the client waits beyond the timeout that it
 TOUCH_SINCE = 7       # the first API version in which a read can extend the TTL (a touch)
 HELLO = codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
 REPEATED = codec.flag(api.REQUEST_OPTIONS_REPEATED, True)
+MERGED = codec.flag(api.REQUEST_OPTIONS_MERGED_VALUE, True)
 ACHIEVED = {b"get": api.GET_RESPONSE_ACHIEVED, b"scan": api.SCAN_RESPONSE_ACHIEVED, b"put_if": api.PUT_IF_RESPONSE_ACHIEVED,
             b"put": api.PUT_RESPONSE_ACHIEVED, b"remove": api.REMOVE_RESPONSE_ACHIEVED,
             b"increment": api.INCREMENT_RESPONSE_ACHIEVED}  # For each call, the response field that carries the ring's epoch.
@@ -105,19 +106,20 @@ def new_id() -> bytes:
 
 class Limits(NamedTuple):
     """The limits of a call. `end` is its deadline, `share` the seconds for one attempt, `level` its encoded consistency level, and `first`
-    a node to try before the key's replicas."""
+    a node to try before the key's replicas. `is_merged` asks for the higher size limit of a value that was merged from siblings."""
 
     end: float
     share: float
     level: bytes
     first: str = ""
+    is_merged: bool = False
 
 
 class Try:
     """A request in progress. The same object is updated for each attempt."""
 
     __slots__ = ("name", "table", "before", "place", "level", "rid", "after", "kind", "node", "number", "began", "span", "whole", "end", "opening", "trace",
-                 "landed", "repeated", "settle", "sent", "received", "wait", "revoked_at")
+                 "landed", "repeated", "settle", "sent", "received", "wait", "revoked_at", "is_merged")
 
     def __init__(self, name: bytes, table: str, before: bytes, place: int, kind: int = READ, rid: bytes = b"", after: bytes = b"") -> None:
         self.name, self.table, self.before, self.place = name, table, before, place
@@ -127,6 +129,7 @@ class Try:
         # Finds out whether the write was applied. It is set only for a single-key write to a serial table.
         self.settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None
         self.level, self.node, self.number, self.began, self.span, self.whole, self.end, self.sent, self.received = b"", "", 0, 0.0, 0.0, 0.0, 0.0, 0, 0
+        self.is_merged = False
         self.opening = NEVER  # the longest wait for a connection, in seconds
         self.wait = 0.0  # the seconds for which the node may hold this request, if it is a long poll
         self.revoked_at = NEVER  # when a node first refused this request because of a revoked certificate
@@ -139,7 +142,7 @@ class Try:
             span = max(span - self.wait, PATIENCE)
         left = codec.i32(api.REQUEST_OPTIONS_TIMEOUT_MS, int(max(span - TAIL, 0.8 * span) * 1000) or 1)
         return codec.frame(self.name, self.number, self.before, b"\x0c\0", bytes((self.place,)), self.level, left, self.rid, self.trace,
-                           REPEATED if self.repeated or self.landed and self.rid else b"", b"\0", self.after)
+                           REPEATED if self.repeated or self.landed and self.rid else b"", MERGED if self.is_merged else b"", b"\0", self.after)
 
 
 Step = Union[Try, Wait, float]
@@ -222,7 +225,7 @@ class Core(Nodes):
         """Sends the request, retrying and failing over until it succeeds, fails permanently or reaches its deadline."""
         if self.closed:
             raise Rejected("the store is closed")
-        end, share, request.level, first = limits
+        end, share, request.level, first, request.is_merged = limits
         if not self.mapped and request.place:
             yield from self.first_ring(limits, request.kind == OPERATION)
         if self.trace:

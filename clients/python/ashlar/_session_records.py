@@ -23,6 +23,7 @@ TOMBSTONE_BYTES = 1024        # the size limit for all tombstones of a session t
 TOMBSTONE_OVERHEAD = 24       # the bytes of a tombstone in addition to its name
 COMPRESSED = b"\0z"           # the prefix of a compressed record, with which no serializer's output starts
 EXPANDED_MAX = 16 << 20
+GROWN_MAX = 64 << 10          # the size in characters up to which a session that exceeds limits.entry_bytes may keep growing
 
 
 class Compressed(Dict[str, Any]):
@@ -53,6 +54,12 @@ def values_of(record: Record) -> Dict[str, Any]:
     return {name: item[1] for name, item in record["keys"].items() if len(item) > 1}
 
 
+def grows_too_large(before: Record, after: Record) -> bool:
+    """Whether a change enlarges a session beyond GROWN_MAX. One that removes or shortens a key never counts, as it may be a logout."""
+    old, new = ({name: len(repr(value)) for name, value in values_of(record).items()} for record in (before, after))
+    return sum(new.values()) > max(sum(old.values()), GROWN_MAX) and all(new.get(name, 0) >= size for name, size in old.items())
+
+
 def record_of(life: float, keys: Keys, floor: int, owner: str) -> Record:
     return {"life": life, "keys": keys, **({"floor": floor} if floor else {}), **({"owner": owner} if owner else {})}
 
@@ -73,9 +80,10 @@ def joined(records: List[Record]) -> Record:
     if not sessions:
         return {}
     keys: Keys = {}
+    with_floor = [one for one in sessions if one.get("floor")]
     for one in sessions:
         for name, item in one["keys"].items():
-            if any(name not in other["keys"] and item[0] <= other.get("floor", 0) for other in sessions):
+            if item == keys.get(name) or any(name not in other["keys"] and item[0] <= other["floor"] for other in with_floor):
                 continue
             if name not in keys or (item[0], repr(item[1:])) > (keys[name][0], repr(keys[name][1:])):
                 keys[name] = item
@@ -90,7 +98,7 @@ def changed(record: Record, written: Dict[str, Any], removed: Iterable[str], own
     # The timestamp must be later than all those in the record, even if other machines' clocks are ahead.
     stamp = max([int(time.time() * 1e6), floor + 1, *(item[0] + 1 for item in before.values())])
     keys = {name: item for name, item in before.items() if len(item) > 1 or stamp - item[0] < TOMBSTONE_AGE}
-    keys.update({name: [stamp] for name in removed if len(before.get(name, ())) != 1})  # A missing key may be in a part that is on its way.
+    keys.update({name: [stamp] for name in removed if len(before.get(name, ())) != 1})  # A missing key may be in a write that is on its way.
     keys.update({name: [stamp, value] for name, value in written.items()})
     for name in sorted((name for name, item in keys.items() if len(item) == 1), key=lambda name: -int(keys[name][0])):
         room -= len(str(name)) + TOMBSTONE_OVERHEAD

@@ -11,19 +11,22 @@ import time
 from typing import Any, Callable, Collection, Dict, List, Mapping, NamedTuple, Optional
 
 from . import _api as api
-from ._calls import SPARE, Calls, is_write_refused
-from ._entry import Entry
+from ._calls import CROWDED, SPARE, Calls, is_write_refused
+from ._contention import Contender
+from ._entry import VALUE, Entry
 from ._rules import Steps
 from ._session_owner import Owner, mark_in
-from ._session_parts import divided, grows_too_large, save_in_parts, wait_for_parts
-from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, values_of
+from ._session_parts import wait_for_parts
+from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, grows_too_large, is_session, values_of
 from .errors import NO_SPACE, AshlarError
 
 Values = Dict[str, Any]
 MARGIN = 120    # seconds by which an end marker outlives its session, so that it outlasts the write of a request in progress
 BLIND_MARKER_TTL = 86400  # the TTL of the end marker for a session that seems to be missing, and whose lifetime is therefore unknown
 NAME_MAX = 250  # the longest session ID that is looked up, in characters
-TOO_LARGE = (api.REASON_ENTRY_TOO_LARGE, api.REASON_REQUEST_TOO_LARGE, api.REASON_SIBLINGS_TOO_LARGE)
+OVERTAKEN = (*CROWDED, api.REASON_OUTCOME_UNKNOWN)  # the reasons for which a save fails if many others have been written since its read
+SAVES = 20      # the number of attempts of such a save
+LARGE, TURN_TIMEOUTS = 10 << 10, 10  # Saves of a session with more characters take turns, for which they wait at most this many timeouts.
 ADOPTED = "owner of "  # the prefix of the key that records which application has adopted a session without an owner
 
 
@@ -123,9 +126,12 @@ class Sessions:
         return max((str(one.get("owner", "")) for one in entry.siblings), default="")
 
     def write(self, entry: Entry[Record], written: Values, removed: Collection[str], lifetime: Lifetime, carried: Collection[str] = ()) -> Steps[None]:
-        """Stores the changes. If the nodes reject the record as too large, it is tried without the tombstones of removed keys, and then
-        compressed. If concurrent writes have made it too large even for that, it is stored in parts. So is a session with keys that
-        are `carried` over from its old ID."""
+        """Stores the changes with one write. A record that is too large is stored without the tombstones of removed keys, or compressed.
+        If that is not enough, it gets the limit of a merged value, provided that the cause is concurrent writes or the keys that are
+        `carried` over from its old ID. Otherwise the node rejects it."""
+        def fits(data: bytes) -> bool:
+            return len(entry.key_bytes) + len(data) <= min(self.calls.core.entry_limits.values(), default=0)
+
         there = entry.value or {"life": 0, "keys": {}}
         records = [changed(there, written, removed, self.owner.mark(entry.key), room) for room in (TOMBSTONE_BYTES, 0)]
         life = lifetime(values_of(records[0]))
@@ -135,26 +141,42 @@ class Sessions:
         if len(records[0]["keys"]) == len(records[1]["keys"]):
             del records[1]
         forms = [form({**record, "life": life.ttl}) for form in (dict, Compressed) for record in records]
-        for form in forms:
-            entry.value = form
-            try:
-                return (yield from self.calls.save(entry, life.ttl, None, None))
-            except AshlarError as why:  # After a lost response, the rejection of the retry arrives as OutcomeUnknown.
-                entry.value, rejection = there, why
-                if why.reason not in TOO_LARGE:
-                    raise
-        may_divide = carried or len(entry._versions) > 1 and not grows_too_large(there, forms[0])
-        division = divided(self.calls, entry, forms[0], carried) if may_divide else None
-        if not division:
-            raise rejection
-        yield from save_in_parts(self.calls, entry, *division)
-        entry.value = forms[0]
+        is_merged = False
+        for stored in forms:
+            if fits(data := self.calls.dump(stored)):
+                break
+        else:
+            own = Compressed(keys={key: [0, value] for key, value in written.items() if key not in carried})
+            was_merged = len(entry._versions) > 1 or any(not fits(one[VALUE]) for one in entry._versions)
+            stored, data = forms[0], self.calls.dump(Compressed(forms[0]))
+            is_merged = fits(self.calls.dump(own)) and (bool(carried) or was_merged and not grows_too_large(there, stored))
+        yield from self.calls.write(entry, data, life.ttl, self.calls.limits(None, None)._replace(is_merged=is_merged))
+        entry.value = stored
 
     def save(self, name: str, was: Optional[Values], now: Mapping[str, Any], lifetime: Lifetime, new: bool = False,
              entry: Optional[Entry[Record]] = None, carried: Collection[str] = ()) -> Steps[Optional[Found]]:
         """Writes the differences between `now` and `was`, the snapshot that the request has loaded. If `was` is None, all keys are
         replaced. Passing an `entry` that was just read saves a read. Returns None if the session has ended in the meantime, or if `new` is
         set and the session exists already."""
+        turn = Contender(self.calls.core.contention, (self.calls.table, name))
+        try:
+            # Concurrent saves are correct too, but each leaves a sibling, and the nodes rewrite all siblings for every write.
+            if sum(map(len, (was or {}).values())) > LARGE:
+                yield from turn.queue_up(self.calls.core.clock() + TURN_TIMEOUTS * self.calls._timeout, stall=self.calls._timeout)
+                entry = None
+            for _ in range(0 if new else SAVES - 1):
+                try:
+                    return (yield from self.save_once(name, was, now, lifetime, new, entry, carried))
+                except AshlarError as why:
+                    if why.reason not in OVERTAKEN:
+                        raise
+                    entry = None
+            return (yield from self.save_once(name, was, now, lifetime, new, entry, carried))
+        finally:
+            turn.leave()
+
+    def save_once(self, name: str, was: Optional[Values], now: Mapping[str, Any], lifetime: Lifetime, new: bool,
+                  entry: Optional[Entry[Record]], carried: Collection[str]) -> Steps[Optional[Found]]:
         if entry is None:
             entry = yield from self.read(name)
         there = entry.value or {"life": 0, "keys": {}}
