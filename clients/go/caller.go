@@ -136,6 +136,7 @@ type caller struct {
 
 	contention contention
 	locks      lockQueues
+	streaks    streaks
 
 	budget atomic.Int64
 	// Whether an address that has never responded has timed out. This suggests that the client is outside the cluster's network, and cannot

@@ -31,6 +31,7 @@ type Lock struct {
 	lease       span      // the lock's TTL in the form in which it is sent
 	expiry      time.Time // when the other holder's lease expires, according to the last attempt to acquire the lock
 	other       string    // the other holder's value, if the last attempt has read it
+	streakBegan time.Time
 	lost, over  chan struct{}
 	losing      sync.Once
 
@@ -78,6 +79,10 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 		if waiting.awaitTurn(ctx); ctx.Err() != nil && waiting.queue.isTaken.Load() {
 			return nil, &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "another client still held the lock when the context ended", cause: ctx.Err()}
 		}
+	}
+	var pause time.Duration
+	if k.streakBegan, pause = t.caller.streaks.resume(subject{t.name, key}); pause > 0 && t.caller.memory == nil {
+		_ = t.caller.pause(&limit{ctx: ctx}, pause) // The attempt reports a cancellation or a closed store.
 	}
 	for {
 		began := time.Now()
@@ -293,7 +298,7 @@ func (k *Lock) Release(ctx context.Context) (err error) {
 	}
 	close(k.over)
 	defer k.table.caller.beginUnstoppable(&ctx, "Release", k.table.name).end(&err)
-	removed := false
+	removed, began := false, time.Now()
 	if err := k.within(detached{ctx}, callMax, func(l *limit) (err error) {
 		removed, err = k.remove(l, read)
 		return err
@@ -301,6 +306,7 @@ func (k *Lock) Release(ctx context.Context) (err error) {
 		k.table.caller.print("a lock in table %s could not be released, and will expire within %v: %v", k.table.name, k.ttl, err)
 		removed = true
 	}
+	k.table.caller.streaks.recordRelease(subject{k.table.name, k.key}, k.streakBegan, began)
 	switch {
 	case held && removed:
 		return nil

@@ -237,6 +237,7 @@ FAULTS: dict[str, list[Patch]] = {
     "crdt-table-with-a-ttl-is-refused": [("_admin.py", "if not core.has_node_before(", "if True or core.has_node_before(")],
     "current-node-decides-whether-a-table-may-have-a-ttl": [("_admin.py", "if not core.has_node_before(", "if False and core.has_node_before(")],
     "lock-that-cannot-be-removed": [("_locks.py", "            removed = True\n", "")],
+    "lock-that-is-taken-again-and-again-is-left-free-at-times": [("_lock_streaks.py", "STREAK = 0.5", "STREAK = 500")],
     "lock-is-handed-over-without-polling": [("_locks.py", "min(left, until_expiry([entry]))", "min(left, 0.1)")],
     "lock-waiter-wakes-when-the-lease-expires": [("_locks.py", "min(left, until_expiry([entry]))", "left")],
     "wait-frames-as-written": [("_feed.py", "SHARE, share[0])", "SHARE, share[0] - 1)")],

@@ -159,3 +159,21 @@ def lock_waiter_wakes_when_the_lease_expires(t: Trial) -> None:
     end = time.time() + 0.5
     table.fates(wait_for_write=[error("OVERLOADED")])
     t.ask("lock", key="b", ttl_s=3600, wait_ms=600_000)
+
+
+@case()
+def lock_that_is_taken_again_and_again_is_left_free_at_times(t: Trial) -> None:
+    """The waiter of another client needs a few round trips after a release. Here each release takes 50 ms."""
+    table, released = Serial(t.nodes), []
+
+    def slowly(arrival: Arrival) -> None:
+        time.sleep(0.05)
+        released.append(time.monotonic())
+        table.serves(arrival)
+    table.fates(remove=[slowly])
+    for _ in range(16):
+        t.ask("lock", key="a", ttl_s=3600)
+        time.sleep(0.05)
+        t.ask("release")
+    free = [taken.at - at for at, taken in zip(released, t.calls("put_if")[1:])]
+    expect(sum(seconds > 0.15 for seconds in free) >= 2, f"it was free for at most {max(free):.3f} s")

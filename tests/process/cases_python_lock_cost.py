@@ -94,3 +94,9 @@ class Cost(unittest.TestCase):
         (busy, other), turns = self.begin(2), []
         self.run_all([*(self.work(busy, [], times=40) for _ in range(5)), self.work(other, turns, delay=0.1)])
         self.assertLess(turns[0][0], 1)
+
+    def test_a_worker_that_takes_the_lock_again_and_again_does_not_starve_a_waiter_and_loses_little_time(self):
+        (busy, other), own, turns = self.begin(2), [], []
+        self.run_all([self.work(busy, own, times=400), self.work(other, turns, delay=0.1)])
+        self.assertLess(turns[0][0], 0.6)
+        self.assertLess(own[-1][1], 1.1 * 400 * (TURN + 2 * LATENCY))

@@ -43,6 +43,7 @@ class Lock {
   #expiry = 0
   /** @type {Buffer | undefined} the other holder's value, if the last attempt has read it */
   #other
+  #streakBegan = 0
   #released = false
   #lost = new AbortController()
   /** @type {NodeJS.Timeout | undefined} */
@@ -98,7 +99,13 @@ class Lock {
    */
   async #acquire({ timeout, signal }, waitMs, waiter) {
     const requests = this.#requests
-    for (let looks = await waiter?.awaitTurn() ?? false; ;) {
+    let looks = await waiter?.awaitTurn() ?? false
+    const { since, pauseMs } = requests.caller.tables.lockStreaks.resume(this.#subject)
+    this.#streakBegan = since
+    if (pauseMs) { // The attempt reports a cancellation or a closed store.
+      await requests.caller.within({ timeout: pauseMs + SLOW_MS, signal }, limit => limit.pause(Math.ceil(pauseMs)).catch(() => {}))
+    }
+    for (;;) {
       const began = performance.now()
       /** @type {AshlarError | undefined} */
       let failure
@@ -145,6 +152,10 @@ class Lock {
     this.token = Number(inside(entry).written)
     this.#keep()
     return true
+  }
+
+  get #subject() {
+    return `${this.#requests.name} ${this.#key.toString('latin1')}`
   }
 
   get held() {
@@ -228,12 +239,14 @@ class Lock {
     const { held } = this
     this.#released = true
     clearTimeout(this.#timer)
+    const began = performance.now()
     const removed = await this.#requests.withHook('release', () => this.#requests.limited({ timeout: this.#timeout }, limit => this.#remove(limit)))
       .catch(why => { // The application's work is done and the lock will expire, so this is only logged.
         if (!(why instanceof AshlarError)) throw why
         log(`table ${this.#requests.name}`, `has a lock that could not be released, and will expire within ${this.#ttlMs / 1000} s: ${why.message}`)
         return true
       })
+    this.#requests.caller.tables.lockStreaks.recordRelease(this.#subject, this.#streakBegan, began)
     if (held && removed) return
     if (held) this.#why = GONE
     this.#lose()

@@ -2,6 +2,7 @@
 
 const { Contention } = require('./contention.js')
 const { NotAuthorized } = require('./errors.js')
+const { Streaks } = require('./lock-streaks.js')
 
 const UNREAD_MS = 60_000 // how long writes skip the read of the causal context after a read was denied for lack of permission
 
@@ -12,6 +13,7 @@ class Tables {
    * @type {Map<string, import('./lock-queue.js').LockQueue>}
    */
   lockQueues = new Map()
+  lockStreaks = new Streaks()
   /** @type {string | undefined} the random first half of the value of every lock that this client acquires */
   lockPrefix
   /**

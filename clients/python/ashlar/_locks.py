@@ -51,6 +51,7 @@ class Lease:
         self.why = ""  # why the last renewal failed, or empty if it succeeded
         self.unknown: Optional[OutcomeUnknown] = None  # The last attempt to acquire the lock that may have been applied.
         self.process = os.getpid()
+        self.streak_began = 0.0
 
     @property
     def is_inherited(self) -> bool:
@@ -95,6 +96,9 @@ class Lease:
             while not turn.done() and self.clock() < end and not core.closed:
                 yield Wait(turn, max(min(queue.moved + stall, end) - self.clock(), 0.001))
                 waiters.skip_stalled(subject, queue, stall)
+            self.streak_began, pause = core.lock_streaks.resume((self.calls.table, self.key))
+            if pause:
+                yield pause
             yield from self.contend(waiter, queue, seconds, end)
         finally:
             waiters.leave(subject, turn)
@@ -176,7 +180,7 @@ class Lease:
     def release(self) -> Steps[None]:
         if self.released:
             return
-        held, self.released, removed = self.held, True, False
+        held, self.released, removed, began = self.held, True, False, self.clock()
         try:
             entry, limits = self.mine(), self.limits()
             for _ in range(RELEASES):
@@ -186,6 +190,7 @@ class Lease:
         except AshlarError as why:  # The application's work is done and the lock will expire, so this is only logged.
             log.warning("a lock in table %s could not be released, and will expire within %g s: %s", self.calls.table, self.ttl, why)
             removed = True
+        self.calls.core.lock_streaks.record_release((self.calls.table, self.key), self.streak_began, began)
         if not (held and removed):
             why_not = "it was removed or has expired" if held else self.why or "the process was paused or too busy to renew it in time"
             raise LockLost(f"the lock with a TTL of {self.ttl:g} s was lost before it was released, so another client may have held it: {why_not}")

@@ -15,6 +15,7 @@ from typing import Any, Callable, Dict, Generator, List, Mapping, NamedTuple, Op
 from . import _api as api, _codec as codec
 from ._codec import Fields
 from ._contention import Contention, Wait
+from ._lock_streaks import Streaks
 from ._nodes import NEVER, PATIENCE, Nodes, log
 from ._ring import Ring, text
 from ._timing import OBSERVED, note_response, note_timing
@@ -176,6 +177,7 @@ class Core(Nodes):
         self.entry_limits: Dict[str, int] = {}  # the limits.entry_bytes that each node reported in its last `hello`
         self.polls_until = 0.0  # after a node has rejected wait_for_write as unsupported, watches and lock waiters poll until this time
         self.contention, self.lock_waiters = Contention(clock), Contention(clock)
+        self.lock_streaks = Streaks(lambda: self.clock())
         self.hooks_quiet_until: Dict[str, float] = {}
         # For each table that this store has created, the time until which some nodes may not know it yet.
         self.new_tables: Dict[str, float] = {}
