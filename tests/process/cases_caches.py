@@ -14,7 +14,7 @@ from unittest import mock
 
 from client import admin
 from cluster import QUICK, Cluster
-from harness import PATIENCE_S, ROOT, Workspace, clean_environment, closed_port, wait_until
+from harness import PATIENCE_S, ROOT, Cli, Workspace, clean_environment, closed_port, wait_until
 
 PYTHON = os.path.join(ROOT, "clients", "python")
 RELEASE = "bcba4cb4"  # The last release whose caches have no atomic increment.
@@ -111,6 +111,55 @@ class Framework:
         table.save(tea, ttl=600)
         self.assertEqual(self.cache.get("cup"), "tea")
         self.assertFalse(table.get(self.prefix + "cup").exists)
+
+    def test_a_hit_replaces_the_siblings_that_concurrent_fills_have_left(self):
+        for values in ["tea", "milk", "water"], ["tea"] * 3:
+            self.cache.delete("cup")
+            for entry, value in zip([table.get(self.prefix + "cup") for _ in values], values):
+                entry.value = self.cache._cache.packed(value)
+                table.save(entry, ttl=3600)
+            calls = []
+            cache = self.opened(on_call=lambda event, calls=calls: event.attempt == 1 and calls.append(event.call))
+            self.assertEqual([cache.get("cup") for _ in range(3)], values[-1:] * 3)
+            self.assertEqual([call for call in calls if call != "ring"], ["get", "put_if", "get", "get"])
+            self.assertEqual((table.get(self.prefix + "cup")._stored, self.life("cup")), (1, 3600))
+
+    def own_table(self, *options):
+        """Creates a table, and returns its cache and a function that alters it."""
+        name = "t" + os.urandom(4).hex()
+
+        def manage(verb, *words):
+            done = Cli(cluster.daemons[0])("table", verb, name, *words)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        manage("create", *options)
+        cluster.wait_table(name)
+        return self.opened(table=name), lambda *words: manage("alter", *words)
+
+    def test_a_table_at_its_quota_caches_nothing_new_and_fails_no_call(self):
+        import ashlar
+        for options in [], ["--resolver", "serial"]:
+            cache, alter = self.own_table(*options)
+            cache.set_many({str(at): os.urandom(5000) for at in range(100)})
+            alter("--quota-bytes", "1KiB")
+
+            def is_full(raw=cache._cache.table):
+                try:
+                    raw.put_many({os.urandom(8).hex(): b"x" for _ in range(30)})
+                except ashlar.Unavailable as why:
+                    return why.reason == "quota_exceeded" and len(why.failed or range(30)) == 30
+            wait_until("the quota", is_full)
+            with self.assertLogs("ashlar", "WARNING"):
+                said = [cache.set("cup", "tea") or False, cache.add("cup", "tea"), cache.set_many({"other": 1}), cache.get("cup")]
+            self.assertEqual(said, [False, False, self.of_failed_set_many, None])
+            if hasattr(cache, "inc"):
+                self.assertIsNone(cache.inc("hits"))
+
+    def test_a_read_only_table_caches_nothing_but_another_invalid_request_is_an_error(self):
+        import ashlar
+        cache, alter = self.own_table()
+        self.assertRaises(ashlar.Rejected, cache.set, "cup", "tea", 2000 * 365 * 86400)
+        alter("--read-only")
+        wait_until("the refusal", lambda: not cache.add(os.urandom(8).hex(), "tea"))
 
     def test_clear_costs_one_remove_request_for_each_key_of_a_small_cache(self):
         calls = []

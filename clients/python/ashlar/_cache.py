@@ -12,12 +12,14 @@ import time
 import zlib
 from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional, TypeVar, cast
 
+from . import _api as api
 from ._cache_removal import remove_keys, remove_prefix
+from ._calls import CROWDED
 from ._entry import EXPIRES, Entry
 from ._increment import Missing, increment, is_int64
 from ._nodes import log
 from .blocking import Store, Table
-from .errors import INVALID_REQUEST, UNSUPPORTED, AshlarError, KeyTaken, NotANumber, OutcomeUnknown, Overflow, Rejected, Unavailable
+from .errors import NO_SPACE, UNSUPPORTED, AshlarError, KeyTaken, NotANumber, OutcomeUnknown, Overflow, Rejected, Unavailable
 
 Life = Optional[float]
 PROTOCOL = 5            # The pickle protocol is fixed, so that programs with different Python versions can share a table.
@@ -30,6 +32,7 @@ UNSUPPORTED_FOR = 60.0  # seconds until an atomic increment is tried again on a 
 TOUCHES = 5             # the number of attempts of a conditional write while other clients keep changing the key
 HURRIED_TIMEOUT = 0.1   # the timeout of each call, in seconds, while `ignore_unavailable` is riding out an outage
 HURRIED_FOR = 10.0      # seconds after a failure until calls get the full timeout again
+REFUSALS = (api.REASON_ENTRY_TOO_LARGE, api.REASON_REQUEST_TOO_LARGE, api.REASON_READ_ONLY, api.REASON_MIRROR_TARGET, *CROWDED)
 Method = TypeVar("Method", bound=Callable[..., Any])
 
 
@@ -45,9 +48,9 @@ def ttl_of(life: Life) -> int:
     return math.ceil(life or 0)
 
 
-def is_invalid(why: AshlarError) -> bool:
-    """Whether the nodes refuse to store a value, whatever the reason. A cache logs that, and carries on without the value."""
-    return isinstance(why, Rejected) and why.code == INVALID_REQUEST
+def is_refused(why: AshlarError) -> bool:
+    """Whether the table has no room for a value, or takes no writes. A cache logs that, and carries on without the value."""
+    return not isinstance(why, OutcomeUnknown) and (why.code == NO_SPACE or why.reason in REFUSALS)
 
 
 def in_outage(result: Callable[..., Any]) -> Callable[[Method], Method]:
@@ -106,14 +109,16 @@ class Cache:
         return self.serializer.loads(data[len(CUSTOM):]) if self.serializer else pickle.loads(data)
 
     def value_of(self, entry: Entry[bytes]) -> Any:
-        """Decodes a value. If the newest sibling expires before an older sibling, the key is also removed, so that the older value cannot
-        reappear later."""
-        if len(entry._versions) > 1 and entry._end() and any(not 0 < one.get(EXPIRES, 0) <= (entry._end() or 0) for one in entry._versions):
-            data = entry.value_or(b"")
-            with contextlib.suppress(AshlarError):
-                self.table.remove(entry)
-            return self.unpacked(data)
-        return self.unpacked(entry.value_or(b""))
+        """Decodes a value, and replaces its siblings with the newest one, so that later reads do not transfer them all. If an older
+        sibling would outlive the newest, the key is removed instead."""
+        data, end = entry.value_or(b""), entry._end()
+        if entry._stored > 1:
+            with contextlib.suppress(AshlarError):  # If this write fails, the next read repeats it.
+                if end and any(not 0 < one.get(EXPIRES, 0) <= end for one in entry._versions):
+                    self.table.remove(entry)
+                else:
+                    self.table.save_if_unchanged(entry)
+        return self.unpacked(data)
 
     @in_outage(lambda key, default: default)
     def get(self, key: str, default: Any) -> Any:
@@ -133,7 +138,7 @@ class Cache:
 
     @in_outage(lambda *_: False)
     def set(self, key: str, value: Any, life: Life) -> bool:
-        """Stores a value. If it is too large for the nodes, removes the outdated previous value and returns False."""
+        """Stores a value. If the nodes refuse it, removes the outdated previous value and returns False."""
         data = self.packed(value)
         if is_over(life):
             self.table.remove(self.prefix + key)
@@ -141,22 +146,22 @@ class Cache:
         try:
             self.table.put(self.prefix + key, data, ttl=ttl_of(life))
             return True
-        except Rejected as why:
+        except AshlarError as why:
             self.not_stored(why)
             self.delete(key)
             return False
 
     @in_outage(lambda values, life: list(values))
     def set_many(self, values: Mapping[str, Any], life: Life) -> List[str]:
-        """Returns the keys whose values were too large to be stored."""
+        """Returns the keys whose values the nodes have refused."""
         if is_over(life):
             remove_keys(self.table, [self.prefix + key for key in values])
             return []
         try:
             self.table.put_many({self.prefix + key: self.packed(value) for key, value in values.items()}, ttl=ttl_of(life))
             return []
-        except Rejected as why:
-            if not is_invalid(why):
+        except AshlarError as why:
+            if not is_refused(why):
                 raise
             return [key for key, value in values.items() if (not why.failed or self.prefix + key in why.failed) and not self.set(key, value, life)]
 
@@ -171,7 +176,7 @@ class Cache:
             return self.table.save_if_unchanged(entry, ttl=ttl_of(life))
         except OutcomeUnknown as why:  # For example, the node was killed during the write.
             return bool(why.settle()) if self.table._calls.serial else data in self.table.get(self.prefix + key).siblings
-        except Rejected as why:
+        except AshlarError as why:
             self.not_stored(why)
             return False
 
@@ -217,9 +222,13 @@ class Cache:
             if new_ttl is None:
                 raise
             # An increment with a TTL would also give that TTL to a permanent value that another client has just stored.
-            with contextlib.suppress(KeyTaken):
+            try:
                 self.table.create(key, b"%d" % amount, ttl=ttl_of(new_ttl))
                 return amount
+            except KeyTaken:
+                pass
+            except AshlarError as why:
+                self.not_stored(why)
         except NotANumber:
             if not self.make_counter(key):
                 raise
@@ -267,9 +276,9 @@ class Cache:
         remove_prefix(self.table, self.prefix + within)
         return True
 
-    def not_stored(self, why: Rejected) -> None:
-        """Logs that a value was refused, for example as too large, instead of failing the web request. Raises any other rejection."""
-        if not is_invalid(why):
+    def not_stored(self, why: AshlarError) -> None:
+        """Logs that a value was refused, for example as too large, instead of failing the web request. Raises any other error."""
+        if not is_refused(why):
             raise why
         self.warn("a value was not cached in table %s: %s", why)
 

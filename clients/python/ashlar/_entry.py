@@ -34,11 +34,12 @@ class Origin(Protocol[V]):
 class Entry(Generic[V]):
     """A key and its value. It carries the causal context of the read, so `table.save(entry)` replaces exactly the version that was read."""
 
-    __slots__ = ("key_bytes", "_calls", "_context", "_versions", "_value")
+    __slots__ = ("key_bytes", "_calls", "_context", "_versions", "_value", "_stored")
 
     def __init__(self, calls: Origin[V], key: bytes, versions: List[Dict[int, Any]], context: bytes) -> None:
         self.key_bytes, self._calls, self._versions, self._context = key, calls, versions, context
         self._value: Any = NOT_YET
+        self._stored = len(versions)  # the number of versions that were read, including equal ones
         if len(versions) > 1:  # A retried write may have been stored twice, so equal values are deduplicated.
             versions = sorted(versions, key=lambda version: version.get(WRITTEN, 0))
             self._versions = list({version[VALUE]: version for version in versions}.values())

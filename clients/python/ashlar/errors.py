@@ -32,7 +32,8 @@ def reason_of_older_node(code: int, message: str, landed: bool) -> str:
                INVALID_REQUEST: {"limits.siblings_refuse": api.REASON_TOO_MANY_SIBLINGS, "blind puts": api.REASON_BLIND_PUT,
                                  " siblings": api.REASON_SIBLINGS_TOO_LARGE, "limits.entry_bytes": api.REASON_ENTRY_TOO_LARGE,
                                  "expires_us": api.REASON_ALREADY_EXPIRED, "every request needs a majority": api.REASON_QUORUM_REQUIRED,
-                                 "with a new": api.REASON_REQUEST_ID_TOO_OLD}}
+                                 "with a new": api.REASON_REQUEST_ID_TOO_OLD, "is read-only": api.REASON_READ_ONLY,
+                                 "is a mirror target": api.REASON_MIRROR_TARGET}}
     return next((reason for phrase, reason in phrases.get(code, {}).items() if phrase in message), "")
 
 
