@@ -10,6 +10,7 @@ import itertools
 import json
 import os
 import re
+import secrets
 import subprocess
 import threading
 import time
@@ -26,7 +27,7 @@ from spring_shop import Shop, Visitor
 LOGGED_IN, LOGGED_OUT = (200, "Hello, ann"), (302, "/login")
 EXAMPLE_TABLES = {"sessions": [], "cache": [], "locks": ["--resolver", "serial"]}
 OPTIONAL_JARS = re.compile("shedlock|actuator|health|micrometer-(metrics|core|jakarta)|boot-micrometer|security|jdbc|h2-")
-RELEASE = "9729955f"  # The first released starter, which stores every session as one value.
+RELEASE = "0906df07"  # The last starter that divides large sessions.
 MAX_REQUESTS = 2000  # for each thread of a load
 # Each of these properties must show in the Set-Cookie header.
 COOKIE = {"name=SHOP": "SHOP=", "secure=true": "; Secure", "same-site=strict": "; SameSite=Strict", "max-age=1h": "; Max-Age=3600",
@@ -84,7 +85,8 @@ class ExampleRules:
         for table in EXAMPLE_TABLES:
             cls.cluster.wait_table(table)
         endpoints = ",".join(daemon.endpoint for daemon in cls.cluster.daemons)
-        properties = ["management.endpoint.health.show-details=always", *("server.servlet.session.cookie." + one for one in COOKIE)]
+        properties = ["management.endpoint.health.show-details=always", "management.endpoints.web.exposure.include=health,metrics",
+                      *("server.servlet.session.cookie." + one for one in COOKIE)]
         shops = [Shop(workspace, jar, endpoints, *properties) for _ in range(instances)]
         cls.shops = [shop.wait_ready() for shop in shops] * (2 // instances)
 
@@ -114,6 +116,13 @@ class ExampleRules:
         first, second, other = (ann.request(shop, "/prices/" + item) for shop, item in zip(self.shops * 2, ["tea", "tea", "milk"]))
         self.assertEqual((first[0], json.loads(first[1])["cents"], json.loads(other[1])["cents"]), (200, 300, 400))
         self.assertEqual(first, second)
+
+    def test_the_cache_has_metrics(self):
+        ann = Visitor().log_in(self.shops[0])
+        self.assertEqual([ann.request(self.shops[0], "/prices/water")[0] for _ in range(2)], [200] * 2)
+        status, body = ann.request(self.shops[0], "/actuator/metrics/cache.gets?tag=cache:prices&tag=result:hit")
+        self.assertEqual(status, 200, body)
+        self.assertGreaterEqual(json.loads(body)["measurements"][0]["value"], 1)
 
     def test_the_health_endpoint_names_the_tables_and_the_job_runs(self):
         self.assertEqual(self.health(), {"status": "UP", "details": {"sessionTable": "sessions", "cacheTable": "cache", "lockTable": "locks"}})
@@ -157,6 +166,24 @@ class Boot4Example(ExampleRules, unittest.TestCase):
         with repeating(*(lambda number, index=index: shop_as(index, number) for index in range(len(users)))) as check:
             self.kill_each_node_in_turn(wait_for_requests)
         self.assertEqual([user.request(shop, "/") for user in users for shop in self.shops], [LOGGED_IN] * 8)
+
+    def test_a_hundred_concurrent_saves_of_a_large_session_lose_nothing_while_a_node_is_killed(self):
+        ann, items = Visitor().log_in(self.shops[0]), [secrets.token_hex(1500) for _ in range(12)]
+
+        def add(at, item):
+            return ann.copy().request(self.shops[at % 2], "/cart/" + item, {"quantity": 1})[0]
+
+        self.assertEqual([add(0, item) for item in items], [200] * len(items))
+        for victim in range(len(self.cluster)):
+            added = ["item%d-%d" % (victim, at) for at in range(100)]
+            with concurrent.futures.ThreadPoolExecutor(100) as threads:
+                saves = [threads.submit(add, at, item) for at, item in enumerate(added)]
+                next(concurrent.futures.as_completed(saves))
+                self.cluster.kill(victim)
+            items += added
+            self.assertEqual([save.result() for save in saves], [200] * 100)
+            self.assertEqual(json.loads(ann.request(self.shops[victim % 2], "/cart")[1]), sorted(items))
+            self.cluster.heal()
 
     def test_a_logout_is_final_under_concurrent_requests(self):
         for round_number in range(9):
@@ -226,7 +253,6 @@ class StarterRules:
     @classmethod
     def start_node_with_shifted_clock(cls):
         node = shifted_clock.daemon(cls.workspace)
-        node.environment["ASHLAR_LIMITS_ENTRY_BYTES"] = "65536"  # LargeSessionTest needs a node with another limit.
         create_tables(node.start(), {"sessions": [], "session-index": [], "cache": []})
         return node
 

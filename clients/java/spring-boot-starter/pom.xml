@@ -68,6 +68,18 @@
       <version>6.10.0</version>
       <scope>provided</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.security</groupId>
+      <artifactId>spring-security-core</artifactId>
+      <version>6.5.11</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <version>1.15.12</version>
+      <scope>provided</scope>
+    </dependency>
     <!-- Spring's classes refer to these annotations, and the compiler warns if they are missing. -->
     <dependency>
       <groupId>com.google.code.findbugs</groupId>

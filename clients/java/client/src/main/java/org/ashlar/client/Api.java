@@ -150,6 +150,7 @@ final class Api {
     static final int REQUEST_OPTIONS_REQUEST_ID = 4;
     static final int REQUEST_OPTIONS_TRACEPARENT = 5;
     static final int REQUEST_OPTIONS_REPEATED = 6;
+    static final int REQUEST_OPTIONS_MERGED_VALUE = 12;
 
     static final int RING_CLAIM_FIRST = 1;
     static final int RING_CLAIM_OWNER = 2;

@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.Arrays;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -59,7 +60,8 @@ final class Connection {
     }
 
     /** Connects to the first address of the host that accepts, without sending hello. {@code tls} is null for plaintext. */
-    static Connection open(Background background, Address address, SSLContext tls, String certifiedHost, long until) throws IOException {
+    static Connection open(Background background, Address address, SSLContext tls, Consumer<SSLParameters> adjust, String certifiedHost, long until)
+            throws IOException {
         InetAddress[] candidates = InetAddress.getAllByName(address.host());
         for (int i = 0;; i++) {
             boolean isLast = i == candidates.length - 1;
@@ -69,7 +71,7 @@ final class Connection {
                 connection = new Connection(background, SocketChannel.open(family));
                 long end = isLast ? until + GRACE : Math.min(until, Time.now() + TIME_PER_ADDRESS);
                 connection.channel.socket().connect(new InetSocketAddress(candidates[i], address.port()), millisUntil(end));
-                connection.prepare(tls, certifiedHost, address.port(), until + GRACE);
+                connection.prepare(tls, adjust, certifiedHost, address.port(), until + GRACE);
                 return connection;
             } catch (IOException | RuntimeException e) {
                 if (connection != null) {
@@ -82,13 +84,14 @@ final class Connection {
         }
     }
 
-    private void prepare(SSLContext tls, String certifiedHost, int port, long until) throws IOException {
+    private void prepare(SSLContext tls, Consumer<SSLParameters> adjust, String certifiedHost, int port, long until) throws IOException {
         socket = channel.socket();
         socket.setTcpNoDelay(true);
         socket.setKeepAlive(true);
         if (tls != null) {
             SSLSocket secure = (SSLSocket) tls.getSocketFactory().createSocket(socket, certifiedHost, port, true);
             SSLParameters parameters = secure.getSSLParameters();
+            adjust.accept(parameters);
             parameters.setEndpointIdentificationAlgorithm("HTTPS"); // Without this, any certificate of the CA would pass for this node.
             secure.setSSLParameters(parameters);
             secure.setSoTimeout(millisUntil(until));

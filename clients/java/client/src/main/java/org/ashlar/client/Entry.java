@@ -18,20 +18,22 @@ public final class Entry<T> {
     private final String key;
     private final T value; // null if the key is missing or its siblings are unresolved
     private final List<T> siblings;
+    private final int versions;
     private final long writtenMicros;
 
-    Entry(RawTable table, String key, byte[] context, T value, List<T> siblings, long writtenMicros, Expiry expiry) {
+    Entry(RawTable table, String key, byte[] context, T value, List<T> siblings, int versions, long writtenMicros, Expiry expiry) {
         this.table = table;
         this.key = key;
         this.context = context;
         this.value = value;
         this.siblings = siblings;
+        this.versions = versions;
         this.writtenMicros = writtenMicros;
         this.expiry = expiry;
     }
 
     static <T> Entry<T> ofWrite(RawTable table, String key, T value, RawTable.Written result) {
-        return new Entry<>(table, key, result.context(), value, List.of(value), result.micros(), result.expiry());
+        return new Entry<>(table, key, result.context(), value, List.of(value), 1, result.micros(), result.expiry());
     }
 
     /** Returns the key. */
@@ -72,6 +74,11 @@ public final class Entry<T> {
         return siblings;
     }
 
+    /** Returns the number of versions that were read. Unlike {@link #siblings}, it counts equal values separately. */
+    public int versions() {
+        return versions;
+    }
+
     /** Returns when the value was written. The time is from a node's clock, except after a write to a table that is not serial. */
     public Optional<Instant> written() {
         return exists() ? Optional.of(Time.instant(writtenMicros)) : Optional.empty();
@@ -84,7 +91,7 @@ public final class Entry<T> {
 
     /** Returns an entry with the same key and expiry, whose causal context covers no version. */
     Entry<T> withoutVersions() {
-        return new Entry<>(table, key, Response.EMPTY, null, List.of(), 0, expiry);
+        return new Entry<>(table, key, Response.EMPTY, null, List.of(), 0, 0, expiry);
     }
 
     /** Returns this entry, unless it has unresolved siblings. */

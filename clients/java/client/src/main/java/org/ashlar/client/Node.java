@@ -172,7 +172,7 @@ final class Node {
         try {
             Supplier<SSLContext> tls = client.settings.tls();
             SSLContext context = tls == null ? null : Objects.requireNonNull(tls.get(), "the supplier of the SSLContext returned null");
-            connection = Connection.open(client.background, address, context, certifiedHost, until);
+            connection = Connection.open(client.background, address, context, client.settings.tlsParameters(), certifiedHost, until);
             client.connections.add(connection);
             Hello.writeRequest(connection.begin(Method.HELLO));
             WireReader.Reply<Hello> reply = connection.exchange(until, Hello::read);

@@ -14,6 +14,8 @@ record NodeError(ErrorCode code, String reason, String detail, long retryAfter, 
                 : detail.contains("limits.entry_bytes") ? Reasons.ENTRY_TOO_LARGE
                 : detail.contains("expires_us") ? Reasons.ALREADY_EXPIRED
                 : detail.contains("every request needs a majority") ? Reasons.QUORUM_REQUIRED
+                : detail.contains("is read-only") ? Reasons.READ_ONLY
+                : detail.contains("is a mirror target") ? Reasons.MIRROR_TARGET
                 : detail.contains("with a new") ? Reasons.REQUEST_ID_TOO_OLD : "";
     }
 }

@@ -14,11 +14,25 @@ final class RawTable {
     final Client client;
     final String name;
     private final Consistency level;
+    private final boolean hasMergedLimit;
 
     RawTable(Client client, String name, Consistency level) {
+        this(client, name, level, false);
+    }
+
+    private RawTable(Client client, String name, Consistency level, boolean hasMergedLimit) {
         this.client = client;
         this.name = name;
         this.level = level;
+        this.hasMergedLimit = hasMergedLimit;
+    }
+
+    RawTable withLevel(Consistency other) {
+        return new RawTable(client, name, other, hasMergedLimit);
+    }
+
+    RawTable withMergedLimit() {
+        return new RawTable(client, name, level, true);
     }
 
     /** Runs one call of the public API. */
@@ -27,7 +41,9 @@ final class RawTable {
     }
 
     Request request(Method method, byte[] key) {
-        return new Request(method, name, key, level);
+        Request request = new Request(method, name, key, level);
+        request.isMerged = hasMergedLimit;
+        return request;
     }
 
     boolean isSerial() {

@@ -21,6 +21,8 @@ final class Request {
     boolean isCrdtOperation;
     /** Whether the write has no causal context, so that a retry could replace what others have written since the first attempt. */
     boolean overwrites;
+    /** Whether the value was merged from siblings, and therefore has a higher size limit. */
+    boolean isMerged;
     /** The ID by which nodes recognise the retry of a write. */
     byte[] id;
     /** Whether an earlier request with this ID may have been applied. */
@@ -58,6 +60,7 @@ final class Request {
             out.text(Api.REQUEST_OPTIONS_TRACEPARENT, traceparent);
         }
         out.flag(Api.REQUEST_OPTIONS_REPEATED, isRepeated || mayBeApplied);
+        out.flag(Api.REQUEST_OPTIONS_MERGED_VALUE, isMerged && method.isWrite);
         out.stop();
         if (trailer != null) {
             trailer.accept(out);

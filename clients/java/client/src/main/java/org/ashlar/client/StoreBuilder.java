@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 
 /**
  * The options of a {@link Store}. All of them are optional, and an invalid one throws {@link RejectedException}.
@@ -23,6 +24,7 @@ public final class StoreBuilder {
     private String datacentre = "";
     private int connections = 64;
     private Function<Log, Supplier<SSLContext>> tls = Tls::fromEnvironment;
+    private Consumer<SSLParameters> tlsParameters = parameters -> {};
     private Map<String, String> addresses = Map.of();
     private Consumer<Attempt> onCall;
     private Supplier<String> trace;
@@ -90,6 +92,12 @@ public final class StoreBuilder {
         return this;
     }
 
+    /** Sets a function that adjusts the parameters of each new TLS connection, such as its protocols. Host names are verified regardless. */
+    public StoreBuilder sslParameters(Consumer<SSLParameters> adjust) {
+        tlsParameters = Objects.requireNonNull(adjust, "adjust");
+        return this;
+    }
+
     /** Maps the addresses that nodes advertise to reachable ones, such as {@code 10.0.0.1:7311} to {@code localhost:17311}. */
     public StoreBuilder addresses(Map<String, String> addresses) {
         this.addresses = Map.copyOf(addresses);
@@ -128,7 +136,7 @@ public final class StoreBuilder {
         }
         List<Address> seeds = Address.parseSeeds(named);
         Log log = new Log(logger == null ? System.getLogger("org.ashlar.client") : logger);
-        Settings settings = new Settings(seeds, timeout, consistency, datacentre, connections, tls.apply(log), addresses);
+        Settings settings = new Settings(seeds, timeout, consistency, datacentre, connections, tls.apply(log), tlsParameters, addresses);
         return new Store(new Client(settings, new Hooks(onCall, trace, around, log), log));
     }
 }

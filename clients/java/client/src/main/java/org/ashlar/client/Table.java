@@ -47,9 +47,17 @@ public final class Table<T> {
         return new Table<>(raw, timeout, new Decoder<>(decoder.values(), null, true));
     }
 
+    /**
+     * Returns a copy for writing values that were merged from siblings. They may exceed {@link Store#maxEntryBytes}, up to what the key
+     * could hold as siblings. Nodes before 0.16.0 apply the ordinary limit.
+     */
+    public Table<T> withMergedLimit() {
+        return new Table<>(raw.withMergedLimit(), timeout, decoder);
+    }
+
     /** Returns a copy with another consistency level. */
     public Table<T> withConsistency(Consistency level) {
-        return new Table<>(new RawTable(raw.client, raw.name, Objects.requireNonNull(level, "level")), timeout, decoder);
+        return new Table<>(raw.withLevel(Objects.requireNonNull(level, "level")), timeout, decoder);
     }
 
     /** Returns a copy with another timeout, of at most a minute. In batches and scans, the timeout applies to each request. */

@@ -1,6 +1,7 @@
 package org.ashlar.spring;
 
 import java.io.ObjectInputFilter;
+import java.util.Optional;
 import org.ashlar.client.Ashlar;
 import org.ashlar.client.Consistency;
 import org.ashlar.client.Store;
@@ -8,22 +9,31 @@ import org.ashlar.client.StoreBuilder;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.boot.ssl.SslOptions;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 
-/** Provides the {@link Store}, which connects on first use, and the serializer for sessions and caches. */
+/** Provides the {@link Store}, which connects on first use, and the serializer. Without this class, the starter provides nothing. */
 @AutoConfiguration
+@ConditionalOnProperty(name = "ashlar.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(AshlarProperties.class)
 public final class AshlarAutoConfiguration {
     AshlarAutoConfiguration() {}
 
     @Bean
+    static StoreCloser ashlarStoreCloser() {
+        return new StoreCloser();
+    }
+
+    @Bean(destroyMethod = "")
     @ConditionalOnMissingBean
-    Store ashlarStore(AshlarProperties properties, ObjectProvider<SslBundles> bundles, ObjectProvider<AshlarStoreCustomizer> customizers) {
+    Store ashlarStore(AshlarProperties properties, ObjectProvider<SslBundles> bundles, ObjectProvider<AshlarStoreCustomizer> customizers,
+            StoreCloser closer) {
         StoreBuilder builder = Ashlar.builder().addresses(properties.addresses());
         if (!properties.nodes().isEmpty()) {
             builder.nodes(String.join(",", properties.nodes()));
@@ -42,7 +52,7 @@ public final class AshlarAutoConfiguration {
         }
         configureTls(builder, properties.ssl(), bundles);
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
-        return builder.connect();
+        return closer.adopt(builder.connect());
     }
 
     private static void configureTls(StoreBuilder builder, AshlarProperties.Ssl ssl, ObjectProvider<SslBundles> provider) {
@@ -54,6 +64,11 @@ public final class AshlarAutoConfiguration {
             bundles.getBundle(ssl.bundle()).createSslContext(); // A wrong name or an unreadable file must fail the start.
             // Each connection looks the bundle up again, because Spring Boot replaces it when it reloads the certificates.
             builder.sslContext(() -> bundles.getBundle(ssl.bundle()).createSslContext());
+            builder.sslParameters(parameters -> {
+                SslOptions options = bundles.getBundle(ssl.bundle()).getOptions();
+                Optional.ofNullable(options.getEnabledProtocols()).ifPresent(parameters::setProtocols);
+                Optional.ofNullable(options.getCiphers()).ifPresent(parameters::setCipherSuites);
+            });
         }
     }
 

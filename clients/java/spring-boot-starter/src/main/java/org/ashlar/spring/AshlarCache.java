@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.ashlar.client.OutcomeUnknownException;
@@ -23,6 +24,9 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
     private static final Object ABANDONED = new Object();
     private static final int MAX_CAUSES = 32;
 
+    final LongAdder hits = new LongAdder();
+    final LongAdder misses = new LongAdder();
+    final LongAdder puts = new LongAdder();
     private final String name;
     private final CacheTable table;
     private final Executor executor;
@@ -53,13 +57,24 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
 
     @Override
     protected Object lookup(Object key) {
-        return table.get(CacheKeys.toText(key));
+        return counted(table.get(CacheKeys.toText(key)));
+    }
+
+    private Object counted(Object cached) {
+        (cached == null ? misses : hits).increment();
+        return cached;
+    }
+
+    private void store(String text, Object value) {
+        if (table.put(text, value)) {
+            puts.increment();
+        }
     }
 
     @Override
     public <T> T get(Object key, Callable<T> loader) {
         String text = CacheKeys.toText(key);
-        Object cached = table.get(text);
+        Object cached = counted(table.get(text));
         if (cached != null) {
             return valueOf(cached);
         }
@@ -123,7 +138,7 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
             return value;
         }
         try {
-            table.put(text, value);
+            store(text, value);
         } catch (UnavailableException | OutcomeUnknownException e) {
             notStored.log(e);
         }
@@ -150,13 +165,13 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
     @Override
     public CompletableFuture<?> retrieve(Object key) {
         String text = CacheKeys.toText(key);
-        return getAsync(text).thenApply(this::toValueWrapper);
+        return getAsync(text).thenApply(this::counted).thenApply(this::toValueWrapper);
     }
 
     @Override
     public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
         String text = CacheKeys.toText(key);
-        return getAsync(text).thenCompose(cached -> cached != null ? CompletableFuture.completedFuture(cached) : loadAsync(text, loader))
+        return getAsync(text).thenCompose(cached -> counted(cached) != null ? CompletableFuture.completedFuture(cached) : loadAsync(text, loader))
                 .thenApply(this::valueOf);
     }
 
@@ -190,18 +205,20 @@ public final class AshlarCache extends AbstractValueAdaptingCache {
         return (T) fromStoreValue(stored);
     }
 
-    /** Stores a value. If it is too large for the nodes, this only logs a warning. Such a value, or an unserializable one, evicts the old one. */
+    /** Stores a value. If the nodes have no room for it, this only logs a warning. Such a value, or an unserializable one, evicts the old one. */
     @Override
     public void put(Object key, Object value) {
         String text = CacheKeys.toText(key);
         loads.remove(text);
-        table.put(text, value);
+        store(text, value);
     }
 
-    /** Stores a value unless the key has one. This is atomic only in a serial table, and it throws if the value is too large. */
+    /** Stores a value unless the key has one. This is atomic only in a serial table, and it throws if there is no room for the value. */
     @Override
     public ValueWrapper putIfAbsent(Object key, Object value) {
-        return toValueWrapper(table.putIfAbsent(CacheKeys.toText(key), value));
+        Object existing = table.putIfAbsent(CacheKeys.toText(key), value);
+        puts.add(existing == null ? 1 : 0);
+        return toValueWrapper(existing);
     }
 
     @Override

@@ -2,13 +2,16 @@ package org.ashlar.spring;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.ashlar.client.Store;
 import org.ashlar.client.Table;
@@ -21,10 +24,12 @@ public final class AshlarCacheManager implements CacheManager, AutoCloseable {
     private static final int MAX_THREADS = 64;
 
     private final Table<byte[]> table;
+    private final CacheOutage outage;
     private final String namespace;
     private final AshlarSerializer serializer;
     private final Function<String, Duration> timeToLive;
     private final Map<String, AshlarCache> caches = new ConcurrentHashMap<>();
+    private final List<Consumer<AshlarCache>> listeners = new CopyOnWriteArrayList<>();
     private final ThreadPoolExecutor executor; // It runs the blocking calls of Cache.retrieve.
 
     /**
@@ -36,6 +41,7 @@ public final class AshlarCacheManager implements CacheManager, AutoCloseable {
     public AshlarCacheManager(Store store, String table, String namespace, AshlarSerializer serializer, Function<String, Duration> timeToLive) {
         Assert.hasText(table, "the name of the cache table must not be empty");
         this.table = store.table(table).withLatest();
+        outage = new CacheOutage(this.table);
         this.namespace = Objects.requireNonNull(namespace, "namespace");
         this.serializer = Objects.requireNonNull(serializer, "serializer");
         this.timeToLive = Objects.requireNonNull(timeToLive, "timeToLive");
@@ -52,8 +58,23 @@ public final class AshlarCacheManager implements CacheManager, AutoCloseable {
 
     @Override
     public AshlarCache getCache(String name) {
-        return caches.computeIfAbsent(name, key -> new AshlarCache(name,
-                new CacheTable(table, KeyNames.prefix("cache", namespace, name), checkTimeToLive(timeToLive.apply(name)), serializer), executor));
+        AshlarCache cache = caches.get(name);
+        if (cache == null) {
+            cache = caches.computeIfAbsent(name, this::newCache);
+            listeners.forEach(listener -> listener.accept(caches.get(name)));
+        }
+        return cache;
+    }
+
+    private AshlarCache newCache(String name) {
+        String prefix = KeyNames.prefix("cache", namespace, name);
+        return new AshlarCache(name, new CacheTable(table, outage, prefix, checkTimeToLive(timeToLive.apply(name)), serializer), executor);
+    }
+
+    /** Passes each present and future cache to the listener, at least once. */
+    void forEachCache(Consumer<AshlarCache> listener) {
+        listeners.add(listener);
+        caches.values().forEach(listener);
     }
 
     @Override
@@ -64,6 +85,7 @@ public final class AshlarCacheManager implements CacheManager, AutoCloseable {
     /** Stops the threads of asynchronous calls, once those in progress have finished. It does not close the store. */
     @Override
     public void close() {
+        outage.close();
         executor.shutdown();
     }
 }

@@ -3,6 +3,7 @@ package org.ashlar.spring;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.ashlar.client.Store;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
@@ -13,6 +14,7 @@ import org.springframework.context.annotation.Configuration;
 /** Provides ShedLock's lock provider if {@code ashlar.lock.table} is set. */
 @AutoConfiguration(after = AshlarAutoConfiguration.class)
 @ConditionalOnProperty("ashlar.lock.table")
+@ConditionalOnBean(AshlarAutoConfiguration.class)
 public final class AshlarLockAutoConfiguration {
     AshlarLockAutoConfiguration() {}
 

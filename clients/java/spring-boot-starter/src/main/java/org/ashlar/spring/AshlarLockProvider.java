@@ -37,12 +37,14 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
     private static final int MAX_ATTEMPTS = 3;
 
     private final Store store;
+    private final HeldLocks held;
     private final Table<String> table;
 
     /** Creates a lock provider. This sends no request. */
     public AshlarLockProvider(Store store, String table) {
         Assert.hasText(table, "the name of the lock table must not be empty");
         this.store = store;
+        held = HeldLocks.of(store);
         this.table = store.table(table, Values.text()).withConsistency(Consistency.DEFAULT); // A serial table rejects other levels.
     }
 
@@ -55,8 +57,10 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
         String holder = Utils.getHostname() + " " + UUID.randomUUID();
         long began = System.nanoTime();
+        Optional<HeldLock> lock = Optional.empty();
+        held.add(holder, ttlOf(configuration)); // The store must not close while the write is in progress.
         try {
-            Optional<HeldLock> lock = create(configuration, holder).map(entry -> new HeldLock(configuration, entry, began));
+            lock = create(configuration, holder).map(entry -> new HeldLock(configuration, entry, began));
             if (lock.isPresent() && lock.get().isLate()) {
                 lock.get().unlock(); // If the write itself was delayed, the key still exists.
                 return Optional.empty();
@@ -64,6 +68,10 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
             return lock.map(SimpleLock.class::cast);
         } catch (AshlarException e) {
             throw new LockException("cannot acquire the lock " + configuration.getName() + ": " + e.getMessage(), e);
+        } finally {
+            if (lock.isEmpty()) {
+                held.remove(holder);
+            }
         }
     }
 
@@ -117,6 +125,7 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
             super(configuration);
             this.entry = entry;
             this.began = began;
+            held.add(entry.value(), ttlOf(configuration));
         }
 
         private boolean isOlderThan(Duration age) {
@@ -140,6 +149,8 @@ public final class AshlarLockProvider implements ExtensibleLockProvider {
                 LOG.warn("The lock " + entry.key() + " may stay held until " + lockConfiguration.getLockAtMostUntil() + ": " + e.getMessage());
             } catch (AshlarException e) {
                 throw new LockException("cannot release the lock " + entry.key() + ": " + e.getMessage(), e);
+            } finally {
+                held.remove(entry.value());
             }
         }
 

@@ -33,6 +33,7 @@ public final class AshlarSession implements Session {
     private final Map<String, Object> attributes = new ConcurrentHashMap<>();
     private final Set<String> changedAttributes = ConcurrentHashMap.newKeySet();
     private final Set<String> assignedAttributes = ConcurrentHashMap.newKeySet(); // The others have only been removed or put back.
+    private volatile Throwable readFailure;
     private volatile String id;
     private volatile Instant accessed;
     private volatile Instant idleSince; // Unlike a loaded access time, it is always from this machine's clock.
@@ -60,12 +61,12 @@ public final class AshlarSession implements Session {
     }
 
     /**
-     * Deserializes a stored session. It reads all attributes at once, so that an unreadable one cannot fail the request later.
+     * Deserializes a stored session. It reads all attributes at once, so that an unreadable one cannot fail the request later. Such an
+     * attribute is left out, but stays stored.
      *
      * @param expires null if the session never expires
      */
-    AshlarSession(Saved saved, Instant expires, AshlarSerializer serializer, UnaryOperator<String> newIdFor, Predicate<Saved> extend)
-            throws IOException, ClassNotFoundException {
+    AshlarSession(Saved saved, Instant expires, AshlarSerializer serializer, UnaryOperator<String> newIdFor, Predicate<Saved> extend) {
         this.newIdFor = newIdFor;
         this.extend = extend;
         this.saved = saved;
@@ -77,9 +78,18 @@ public final class AshlarSession implements Session {
         renewal = Renewal.NONE;
         for (Map.Entry<String, ByteBuffer> field : saved.values().fields().entrySet()) {
             if (field.getKey().startsWith(SessionValues.ATTRIBUTE)) {
-                attributes.put(field.getKey().substring(SessionValues.ATTRIBUTE.length()), serializer.deserialize(field.getValue().array()));
+                try {
+                    attributes.put(field.getKey().substring(SessionValues.ATTRIBUTE.length()), serializer.deserialize(field.getValue().array()));
+                } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError e) {
+                    readFailure = e;
+                }
             }
         }
+    }
+
+    /** Returns why an attribute was left out, or null. */
+    Throwable readFailure() {
+        return readFailure;
     }
 
     /** A touch stores no time, but the expiry reveals when it happened. None happens within a quarter of the timeout after a write. */
@@ -229,7 +239,8 @@ public final class AshlarSession implements Session {
                 throw new IllegalArgumentException("cannot serialize the session attribute '" + name + "': " + e, e);
             }
         }
-        if (!changedAttributes.isEmpty()) {
+        // The principal may be in an attribute that was left out.
+        if (readFailure == null ? !changedAttributes.isEmpty() : !Collections.disjoint(changedAttributes, PRINCIPAL_ATTRIBUTES)) {
             String hash = user.get();
             setField(fields, SessionValues.USER, hash == null ? null : SessionValues.encode(hash));
         }

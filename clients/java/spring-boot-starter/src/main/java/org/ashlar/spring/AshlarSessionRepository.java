@@ -2,8 +2,8 @@ package org.ashlar.spring;
 
 import static org.ashlar.spring.SessionTable.recordOf;
 
-import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -38,6 +38,7 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
     // Has each ID for which no save has begun, and whether it has been deleted. Such an ID needs no end marker, which an anonymous client
     // could otherwise leave with each request to a page that creates and invalidates a session.
     private final Map<String, Boolean> unwrittenIds = Collections.synchronizedMap(new WeakHashMap<>());
+    private final ListedIds listedIds = new ListedIds();
     private final RepeatedWarning unreadable = new RepeatedWarning("A stored session cannot be read, and counts as missing");
     private final RepeatedWarning notExtended = new RepeatedWarning("The lifetime of a session was not extended, which the next request repeats");
     private final RepeatedWarning noIndex = new RepeatedWarning("Finding the sessions of a user scans the whole table");
@@ -132,24 +133,38 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
 
     @Override
     public AshlarSession findById(String id) {
-        return id != null && KeyNames.isStorable(id) ? sessionOf(table.read(id)) : null;
+        Entry<SessionRecord> entry = id != null && KeyNames.isStorable(id) ? table.read(id) : null;
+        if (entry == null || !recordOf(entry).isLive()) {
+            return null;
+        }
+        AshlarSession session = sessionOf(id, entry);
+        // An unreadable session stays stored, because during a rolling upgrade other instances can still read it.
+        return isReadable(session, entry) || listedIds.isListed(id) ? session : null;
     }
 
-    private AshlarSession sessionOf(Entry<SessionRecord> entry) {
-        if (!recordOf(entry).isLive()) {
-            return null;
+    private AshlarSession sessionOf(String id, Entry<SessionRecord> entry) {
+        return new AshlarSession(new Saved(id, entry.value().values()), entry.expires().orElse(null), serializer, this::newIdFor, this::extend);
+    }
+
+    private boolean isReadable(AshlarSession session, Entry<SessionRecord> entry) {
+        Object failure = entry.value().isIncomplete() ? "it is stored in several parts, and one of them is missing" : session.readFailure();
+        if (failure != null) {
+            unreadable.log(failure);
         }
-        if (entry.value().isIncomplete()) {
-            unreadable.log("it is stored in several parts, and one of them is missing");
-            return null;
-        }
+        return failure == null;
+    }
+
+    /** Stores the present as the session's access time, to within a second. A failure does not fail the request. */
+    void recordAccess(String id) {
         try {
-            Saved saved = new Saved(table.idOf(entry), entry.value().values());
-            return new AshlarSession(saved, entry.expires().orElse(null), serializer, this::newIdFor, this::extend);
-        } catch (IOException | ClassNotFoundException | RuntimeException | LinkageError e) {
-            // The session stays stored, because during a rolling upgrade other instances can still read it.
-            unreadable.log(e);
-            return null;
+            Entry<SessionRecord> entry = table.read(id);
+            SessionRecord record = recordOf(entry);
+            Instant now = Instant.now();
+            if (record.isLive() && !record.isIncomplete() && record.values().accessed().isBefore(now.minusSeconds(1))) {
+                table.write(entry, record.values().accessedAt(now), Renewal.FROM_NOW, 0);
+            }
+        } catch (AshlarException e) {
+            notExtended.log(e);
         }
     }
 
@@ -167,6 +182,7 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
         }
     }
 
+    /** Returns all live sessions of a user, so that they can be ended. Attributes that cannot be deserialized are left out. */
     @Override
     public Map<String, AshlarSession> findByIndexNameAndIndexValue(String indexName, String indexValue) {
         Map<String, AshlarSession> found = new HashMap<>();
@@ -176,9 +192,9 @@ public final class AshlarSessionRepository implements FindByIndexNameSessionRepo
         String user = userHash(indexValue);
         for (String id : candidateIds(user)) {
             Entry<SessionRecord> entry = table.read(id);
-            AshlarSession session = user.equals(recordOf(entry).values().user()) ? sessionOf(entry) : null;
-            if (session != null) {
-                found.put(id, session);
+            if (user.equals(recordOf(entry).values().user())) {
+                String listed = listedIds.list(id);
+                found.put(listed, sessionOf(listed, entry));
             } else if (index != null && recordOf(entry).hasEnded()) {
                 index.remove(user, id); // A session that is merely missing stays listed, because it may be about to be written.
             }

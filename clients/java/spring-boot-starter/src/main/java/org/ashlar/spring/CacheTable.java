@@ -5,11 +5,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import org.ashlar.client.AshlarException;
 import org.ashlar.client.Entry;
 import org.ashlar.client.ErrorCode;
 import org.ashlar.client.OutcomeUnknownException;
 import org.ashlar.client.Range;
+import org.ashlar.client.Reasons;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Table;
 import org.ashlar.client.UnavailableException;
@@ -19,16 +22,21 @@ import org.springframework.cache.support.NullValue;
 final class CacheTable {
     private static final byte[] NULL = {0};
     private static final int MAX_ATTEMPTS = 10;
+    /** The reasons for which a table has no room for a value or takes no writes, besides the code {@code NO_SPACE}. */
+    private static final Set<String> REFUSALS = Set.of(Reasons.ENTRY_TOO_LARGE, Reasons.REQUEST_TOO_LARGE, Reasons.TOO_MANY_SIBLINGS,
+            Reasons.SIBLINGS_TOO_LARGE, Reasons.BLIND_PUT, Reasons.READ_ONLY, Reasons.MIRROR_TARGET);
 
     private final LevelFallback level;
+    private final CacheOutage outage;
     private final String prefix;
     private final Duration ttl; // null for the table's default
     private final AshlarSerializer serializer;
     private final RepeatedWarning unreadable;
     private final RepeatedWarning notStored;
 
-    CacheTable(Table<byte[]> table, String prefix, Duration ttl, AshlarSerializer serializer) {
+    CacheTable(Table<byte[]> table, CacheOutage outage, String prefix, Duration ttl, AshlarSerializer serializer) {
         level = new LevelFallback(table);
+        this.outage = outage;
         this.prefix = prefix;
         this.ttl = ttl;
         this.serializer = serializer;
@@ -40,33 +48,44 @@ final class CacheTable {
         return level.table();
     }
 
+    private <R> R call(Function<Table<byte[]>, R> call) {
+        return outage.failingFast(() -> level.call(call));
+    }
+
+    /** An eviction is tried even during an outage, which may just have ended, because a lost one leaves an old value. */
+    private <R> R evict(Function<Table<byte[]>, R> call) {
+        return outage.isOn() ? level.call(table -> call.apply(table.withTimeout(CacheOutage.SHORT_TIMEOUT))) : call(call);
+    }
+
     private Entry<byte[]> read(String key) {
-        return level.call(table -> table.get(prefix + key));
+        return call(table -> table.get(prefix + key));
     }
 
     Object get(String key) {
         Entry<byte[]> entry = read(key);
-        if (entry.siblings().size() > 1) {
-            evictIfOlderValueCouldReappear(entry);
+        if (entry.versions() > 1) {
+            replaceSiblings(entry);
         }
         return decode(entry);
     }
 
-    /** The latest sibling wins, so an older one would reappear if it had a later expiry. */
-    private void evictIfOlderValueCouldReappear(Entry<byte[]> entry) {
+    /** Keeps only the latest sibling, so that later reads do not transfer them all. If an older one would outlive it, the key is removed. */
+    private void replaceSiblings(Entry<byte[]> entry) {
         try {
             // With a merge function, an entry has the expiry of its longest-lived sibling.
             Entry<byte[]> merged = table().withMerge(siblings -> siblings.get(0)).get(entry.key());
             if (merged.expires().orElse(Instant.MAX).isAfter(entry.expires().orElse(Instant.MAX))) {
                 table().remove(entry);
+            } else {
+                table().saveIfUnchanged(entry, entry.value());
             }
         } catch (AshlarException e) {
             // The value that was read is valid anyway, and the next read repeats this check.
         }
     }
 
-    /** Stores a value. If it cannot be serialized or there is no room for it, the previous value is removed, because it is out of date. */
-    void put(String key, Object value) {
+    /** Returns whether the value was stored. If it cannot be serialized or is refused, the previous one is removed, because it is out of date. */
+    boolean put(String key, Object value) {
         byte[] data;
         try {
             data = encode(value);
@@ -75,25 +94,21 @@ final class CacheTable {
             throw e;
         }
         try {
-            level.call(table -> {
+            return call(table -> {
                 if (ttl == null) {
                     table.put(prefix + key, data);
                 } else {
                     table.put(prefix + key, data, ttl);
                 }
-                return null;
+                return true;
             });
-        } catch (RejectedException e) {
-            if (e.code() != ErrorCode.INVALID_REQUEST) {
+        } catch (RejectedException | UnavailableException e) {
+            if (e.code() != ErrorCode.NO_SPACE && !REFUSALS.contains(e.reason())) {
                 throw e;
             }
             notStored.log(e.getMessage());
             remove(key);
-        } catch (UnavailableException e) {
-            if (e.code() == ErrorCode.NO_SPACE) {
-                remove(key);
-            }
-            throw e;
+            return false;
         }
     }
 
@@ -121,7 +136,7 @@ final class CacheTable {
 
     boolean remove(String key) {
         try {
-            return level.call(table -> table.remove(prefix + key));
+            return evict(table -> table.remove(prefix + key));
         } catch (RejectedException e) {
             if (table().exists(prefix + key)) {
                 throw e;
@@ -131,7 +146,7 @@ final class CacheTable {
     }
 
     boolean removeAll() {
-        return level.call(table -> table.removeAll(Range.prefix(prefix))) > 0;
+        return evict(table -> table.removeAll(Range.prefix(prefix))) > 0;
     }
 
     private byte[] encode(Object value) {

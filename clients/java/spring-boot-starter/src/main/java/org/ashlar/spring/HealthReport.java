@@ -8,6 +8,7 @@ import java.util.concurrent.Executor;
 import org.ashlar.client.AshlarException;
 import org.ashlar.client.Store;
 import org.ashlar.spring.TableProbe.Role;
+import org.springframework.beans.factory.ListableBeanFactory;
 
 /**
  * The result of a health check. The status is {@code UP} only if a node has responded and each configured table has passed its
@@ -22,7 +23,7 @@ record HealthReport(String status, Map<String, String> details) {
         thread.start();
     };
 
-    static HealthReport of(Store store, AshlarProperties properties) {
+    static HealthReport of(Store store, AshlarProperties properties, ListableBeanFactory beans) {
         Map<String, String> details = new LinkedHashMap<>();
         try {
             store.ping();
@@ -32,7 +33,7 @@ record HealthReport(String status, Map<String, String> details) {
         Map<Role, CompletableFuture<Integer>> probes = new LinkedHashMap<>();
         for (Role role : Role.values()) {
             String name = role.tableIn(properties);
-            if (name != null) {
+            if (name != null && !role.isSwitchedOff(beans)) {
                 details.put(role.detail, name);
                 probes.put(role, CompletableFuture.supplyAsync(new TableProbe(store.table(name), role)::run, NEW_THREAD));
             }

@@ -72,9 +72,10 @@ record SessionRecord(State state, Map<String, Field> fields, long floor, List<St
                     siblings.stream().flatMap(sibling -> sibling.successors.stream()).distinct().sorted().limit(MAX_SUCCESSORS).toList());
         }
         Map<String, Field> fields = new TreeMap<>();
+        List<SessionRecord> withFloor = siblings.stream().filter(sibling -> sibling.floor > 0).toList();
         for (SessionRecord sibling : siblings) {
             sibling.fields.forEach((name, field) -> {
-                if (siblings.stream().noneMatch(other -> !other.fields.containsKey(name) && field.timestamp() <= other.floor)) {
+                if (withFloor.stream().noneMatch(other -> !other.fields.containsKey(name) && field.timestamp() <= other.floor)) {
                     fields.merge(name, field, (first, second) -> BY_TIME.compare(first, second) >= 0 ? first : second);
                 }
             });

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -28,14 +29,13 @@ final class SessionTable {
     static final Duration MARGIN = Duration.ofMinutes(2);
     /** The TTL of an end marker for a session that could not be read, and whose timeout is therefore unknown. */
     private static final Duration BLIND_MARKER_TTL = Duration.ofDays(1);
-    private static final int MAX_ATTEMPTS = 10;
+    private static final int MAX_ATTEMPTS = 20;
+    private static final Set<String> OVERTAKEN = Set.of(Reasons.TOO_MANY_SIBLINGS, Reasons.SIBLINGS_TOO_LARGE, Reasons.OUTCOME_UNKNOWN);
     /** A session may grow to this many times the nodes' limit for one value. Only concurrent writes and logins take it further. */
     private static final int GROWTH_FACTOR = 4;
-    /** Beyond this size, two generations of a session's parts would come too close to the nodes' limit for all siblings of a key. */
+    /** Beyond this size, a few concurrent saves would reach the nodes' limit for all siblings of a key. */
     private static final int MAX_GROWN_BYTES = 1 << 20;
     private static final long MAX_PAUSE_FOR_PARTS_MILLIS = 512;
-    /** Once a key has this many siblings, a head that still waits for its parts is taken to belong to a save that has failed. */
-    private static final int MAX_SIBLINGS_WHILE_WAITING = 50;
     private static final String REMEDY = ": store less in the session, or raise limits.entry_bytes on the nodes";
 
     private final Table<SessionRecord> table;
@@ -63,17 +63,17 @@ final class SessionTable {
         return entry.toOptional().filter(record -> !SessionParts.isPart(record)).orElse(SessionRecord.ABSENT);
     }
 
-    static boolean isStoredInParts(Entry<SessionRecord> entry) {
-        return entry.siblings().stream().anyMatch(SessionParts::isPart);
+    boolean isLarge(Entry<SessionRecord> entry) {
+        return recordOf(entry).values().bytes() > entryLimit.getAsInt();
     }
 
-    /** Runs a read and a write that depends on it, and repeats both if a burst of concurrent writes has reached the limit of siblings. */
+    /** Runs a read and a write that depends on it, and repeats both if the write fails because many others have overtaken it. */
     static <T> T retrying(Supplier<T> readAndWrite) {
         for (int attempt = 1;; attempt++) {
             try {
                 return readAndWrite.get();
-            } catch (RejectedException e) {
-                if (attempt == MAX_ATTEMPTS || !e.reason().equals(Reasons.TOO_MANY_SIBLINGS)) {
+            } catch (RejectedException | OutcomeUnknownException e) {
+                if (attempt == MAX_ATTEMPTS || !OVERTAKEN.contains(e.reason())) {
                     throw e;
                 }
             }
@@ -84,7 +84,7 @@ final class SessionTable {
         return entry.key().substring(prefix.length());
     }
 
-    /** Reads a session. If some of its parts are missing, they may be on their way, so this waits for them for about a second. */
+    /** Reads a session. If an earlier starter has divided it and some parts are missing, this waits for them for about a second. */
     Entry<SessionRecord> read(String id) {
         Entry<SessionRecord> entry = get(id);
         for (long pause = 1; recordOf(entry).isIncomplete() && pause <= MAX_PAUSE_FOR_PARTS_MILLIS; pause *= 2) {
@@ -160,110 +160,53 @@ final class SessionTable {
     }
 
     /**
-     * Replaces the versions that were read.
+     * Replaces the versions that were read, with one write. A session that exceeds the nodes' limit is stored without its tombstones if
+     * that is enough, and otherwise as a merged value.
      *
      * @param allowedGrowth the bytes by which the session may grow even if it has reached its maximum size
      */
     void write(Entry<SessionRecord> read, SessionValues values, Renewal renewal, long allowedGrowth) {
         SessionRecord stored = completeRecordOf(read);
-        SessionParts parts;
-        try {
-            parts = divide(read.key(), stored, values, allowedGrowth);
-        } catch (RejectedException tooLarge) {
-            writeUndivided(read, values, renewal, tooLarge);
-            return;
+        int limit = entryLimit.getAsInt();
+        int room = limit - read.key().getBytes(StandardCharsets.UTF_8).length;
+        SessionRecord record = stored.withValues(values, SessionRecord.TOMBSTONE_BYTES);
+        Table<SessionRecord> target = table;
+        String objection = null;
+        if (SessionFormat.storedBytes(record) > room) {
+            SessionRecord lean = stored.withValues(values, 0);
+            int leanBytes = SessionFormat.storedBytes(lean);
+            if (leanBytes <= room) {
+                record = lean;
+            } else if (values.bytes() - stored.values().bytes() > allowedGrowth && leanBytes > maxBytes(limit)) {
+                objection = "it would take " + leanBytes + " bytes, over its maximum of " + maxBytes(limit) + " ("
+                        + (GROWTH_FACTOR * limit <= MAX_GROWN_BYTES ? GROWTH_FACTOR + " times" : "the larger of 1 MiB and") + " limits.entry_bytes)";
+            } else if (hasOversizedChange(stored.values(), values, room)) {
+                objection = "one of its attributes does not fit into " + limit + " bytes (limits.entry_bytes)";
+            } else {
+                target = table.withMergedLimit();
+            }
         }
         addToIndex(idOf(read), values);
         Duration ttl = ttlFor(read, values, renewal);
-        // Another save's head must stay until its parts have arrived, unless that would let siblings with an old timeout outlast this write.
-        boolean keepsSiblings = !SessionParts.waitingHeads(read.siblings()).isEmpty() && read.siblings().size() < MAX_SIBLINGS_WHILE_WAITING
-                && timeoutsOf(read).equals(Set.of(values.timeout()));
-        saveParts(read, parts, ttl, keepsSiblings);
-        if (stored.isLive() && !parts.labelled().isEmpty()) {
-            secureParts(read, parts, ttl);
-        }
-    }
-
-    /** The lowest limit may be that of a node which has just failed, or which does not receive this write, so the receiving node decides. */
-    private void writeUndivided(Entry<SessionRecord> read, SessionValues values, Renewal renewal, RejectedException tooLarge) {
-        addToIndex(idOf(read), values);
-        try {
-            save(read, recordOf(read).withValues(values, SessionRecord.TOMBSTONE_BYTES), ttlFor(read, values, renewal));
+        try { // Even after an objection the node decides, because its own limit may be higher than the lowest one.
+            if (ttl == null) {
+                target.save(read, record);
+            } else {
+                target.save(read, record, ttl);
+            }
         } catch (RejectedException e) {
-            tooLarge.addSuppressed(e);
-            throw e.reason().equals(Reasons.TOO_MANY_SIBLINGS) ? e : tooLarge;
+            boolean isExplained = objection != null && e.reason().equals(Reasons.ENTRY_TOO_LARGE);
+            throw isExplained ? new RejectedException("the session was not saved, because " + objection + REMEDY, e.reason()) : e;
         }
     }
 
-    /** A session that is too large for one value is stored without its tombstones if that is enough, and otherwise in several parts. */
-    private SessionParts divide(String key, SessionRecord stored, SessionValues values, long allowedGrowth) {
-        int limit = entryLimit.getAsInt();
-        int maxBytes = limit - key.getBytes(StandardCharsets.UTF_8).length;
-        SessionRecord record = stored.withValues(values, SessionRecord.TOMBSTONE_BYTES);
-        if (SessionFormat.storedBytes(record) <= maxBytes) {
-            return new SessionParts(record, List.of());
-        }
-        SessionRecord lean = stored.withValues(values, 0);
-        int leanBytes = SessionFormat.storedBytes(lean);
-        if (leanBytes <= maxBytes) {
-            return new SessionParts(lean, List.of());
-        }
-        if (values.bytes() - stored.values().bytes() > allowedGrowth) {
-            requireWithinMaximum(leanBytes, limit);
-        }
-        return SessionParts.of(record, stored, maxBytes).or(() -> SessionParts.of(lean, stored, maxBytes)).orElseThrow(() -> new RejectedException(
-                "the session was not saved, because one of its attributes does not fit into " + limit + " bytes (limits.entry_bytes)" + REMEDY,
-                Reasons.ENTRY_TOO_LARGE));
+    private static int maxBytes(int entryLimit) {
+        return Math.max(entryLimit, Math.min(GROWTH_FACTOR * entryLimit, MAX_GROWN_BYTES));
     }
 
-    private static void requireWithinMaximum(int sessionBytes, int entryLimit) {
-        long grown = GROWTH_FACTOR * (long) entryLimit;
-        if (sessionBytes > Math.min(grown, MAX_GROWN_BYTES)) {
-            String maximum = grown <= MAX_GROWN_BYTES ? grown + " (" + GROWTH_FACTOR + " times limits.entry_bytes)"
-                    : Math.max(entryLimit, MAX_GROWN_BYTES) + " (the larger of 1 MiB and limits.entry_bytes)";
-            throw new RejectedException("the session was not saved, because it would take " + sessionBytes + " bytes, over its maximum of "
-                    + maximum + REMEDY, Reasons.ENTRY_TOO_LARGE);
-        }
-    }
-
-    /** Writes the head last, because that write commits the parts and replaces the old siblings. A failure before it changes nothing. */
-    private void saveParts(Entry<SessionRecord> read, SessionParts parts, Duration ttl, boolean keepsSiblings) {
-        List<SessionRecord> rest = parts.rest();
-        int added = 0;
-        try {
-            for (; added < rest.size(); added++) {
-                addSibling(read, rest.get(added), ttl);
-            }
-            if (keepsSiblings) {
-                addSibling(read, parts.head(), ttl);
-                return;
-            }
-        } catch (RejectedException | OutcomeUnknownException e) {
-            if (!Set.of(Reasons.TOO_MANY_SIBLINGS, Reasons.SIBLINGS_TOO_LARGE, Reasons.BLIND_PUT).contains(e.reason())) {
-                throw e;
-            }
-        }
-        // A crowded key accepts only writes with a causal context, so the remaining parts follow the head, and readers wait for them.
-        save(read, parts.head(), ttl);
-        rest.subList(added, rest.size()).forEach(part -> save(read, part, ttl));
-    }
-
-    /**
-     * Writes the labelled parts once more after their head. Checking for them would not be enough, because a save that has read them without
-     * the head may still replace them. Whoever reads these copies sees the head too. If even the head has been dropped, all is written again.
-     */
-    private void secureParts(Entry<SessionRecord> read, SessionParts parts, Duration ttl) {
-        for (int attempt = 1;; attempt++) {
-            parts.labelled().forEach(part -> save(read, part, ttl));
-            Entry<SessionRecord> current = get(idOf(read));
-            if (!recordOf(current).isLive() || parts.isContainedIn(current.siblings())) {
-                return;
-            }
-            if (attempt == MAX_ATTEMPTS) {
-                throw new IllegalStateException("the session was not saved, because concurrent saves kept replacing its parts");
-            }
-            saveParts(read, parts, ttl, false);
-        }
+    private static boolean hasOversizedChange(SessionValues stored, SessionValues values, int room) {
+        return values.fields().keySet().stream().filter(name -> !values.agreesWith(stored, name)).anyMatch(name -> SessionFormat.storedBytes(
+                SessionRecord.ABSENT.withValues(new SessionValues(Map.of(name, values.fields().get(name))), 0)) > room);
     }
 
     /** Returns the TTL for a write, or null if the session keeps its expiry. */
@@ -275,22 +218,6 @@ final class SessionTable {
             return Duration.ofMillis(Math.max(1, Duration.between(Instant.now(), values.accessed().plus(values.timeout())).toMillis()));
         }
         return values.ttl();
-    }
-
-    private void save(Entry<SessionRecord> read, SessionRecord record, Duration ttl) {
-        if (ttl == null) {
-            table.save(read, record);
-        } else {
-            table.save(read, record, ttl);
-        }
-    }
-
-    private void addSibling(Entry<SessionRecord> read, SessionRecord record, Duration ttl) {
-        if (ttl == null) {
-            table.addSibling(read, record);
-        } else {
-            table.addSibling(read, record, ttl);
-        }
     }
 
     /**
@@ -352,7 +279,7 @@ final class SessionTable {
             table.remove(read.key()); // A table at its quota accepts no new key, but that must not prevent a logout.
         } catch (RejectedException e) {
             // The session seems to be missing anyway, so a read-only table or a missing permission does not fail the logout.
-            if (e.reason().equals(Reasons.TOO_MANY_SIBLINGS) || e.code() != ErrorCode.INVALID_REQUEST && e.code() != ErrorCode.NOT_AUTHORIZED) {
+            if (OVERTAKEN.contains(e.reason()) || e.code() != ErrorCode.INVALID_REQUEST && e.code() != ErrorCode.NOT_AUTHORIZED) {
                 throw e;
             }
         }

@@ -57,8 +57,8 @@ final class SessionUpdates {
     private void update(String id, SessionChanges changes, Renewal renewal, long allowedGrowth) {
         SessionTable.retrying(() -> {
             Entry<SessionRecord> entry = table.read(id);
-            if (SessionTable.isStoredInParts(entry)) {
-                // Concurrent saves would each leave a whole set of parts, and the nodes rewrite all siblings for every part.
+            if (table.isLarge(entry)) {
+                // Concurrent saves would each leave a large sibling, and the nodes rewrite all siblings for every write.
                 queue.runInTurn(id, () -> apply(table.read(id), changes, renewal, allowedGrowth));
             } else {
                 apply(entry, changes, renewal, allowedGrowth);

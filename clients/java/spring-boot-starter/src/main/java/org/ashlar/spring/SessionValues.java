@@ -44,6 +44,12 @@ record SessionValues(Map<String, ByteBuffer> fields) {
         return Instant.ofEpochMilli(fields.get(ACCESSED).getLong(0));
     }
 
+    SessionValues accessedAt(Instant time) {
+        Map<String, ByteBuffer> changed = new HashMap<>(fields);
+        changed.put(ACCESSED, encode(time.toEpochMilli()));
+        return new SessionValues(changed);
+    }
+
     /** Returns the timeout, which is negative if the session never expires. */
     Duration timeout() {
         return Duration.ofMillis(fields.get(TIMEOUT).getLong(0));

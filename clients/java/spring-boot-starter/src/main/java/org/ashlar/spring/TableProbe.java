@@ -11,6 +11,7 @@ import org.ashlar.client.ErrorCode;
 import org.ashlar.client.OutcomeUnknownException;
 import org.ashlar.client.Table;
 import org.ashlar.client.UnavailableException;
+import org.springframework.beans.factory.ListableBeanFactory;
 
 /** Checks that a table can serve its role: it reads a sample of keys, checks the resolver, and writes one key that is available. */
 final class TableProbe {
@@ -25,6 +26,11 @@ final class TableProbe {
 
         Role(String detail) {
             this.detail = detail;
+        }
+
+        /** Returns whether {@code spring.cache.type} has replaced the cache, whose table then need not exist. */
+        boolean isSwitchedOff(ListableBeanFactory beans) {
+            return this == CACHE && beans.getBeanNamesForType(AshlarCacheAutoConfiguration.class).length == 0;
         }
 
         /** Returns the name of the table, or null if none is configured. */

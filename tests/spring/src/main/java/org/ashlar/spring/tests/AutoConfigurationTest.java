@@ -16,8 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
 import org.ashlar.client.AshlarException;
 import org.ashlar.client.Attempt;
 import org.ashlar.client.Store;
@@ -30,6 +33,7 @@ import org.ashlar.spring.AshlarSessionAutoConfiguration;
 import org.ashlar.spring.AshlarSessionRepository;
 import org.ashlar.spring.AshlarStoreCustomizer;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.cache.Cache;
@@ -38,6 +42,7 @@ import org.springframework.cache.support.NoOpCacheManager;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.session.MapSessionRepository;
 import org.springframework.session.SessionIdGenerator;
 import org.springframework.session.SessionRepository;
@@ -64,6 +69,7 @@ class AutoConfigurationTest {
 
     private final String name = unique();
     private final Map<String, Object> properties = new HashMap<>(Map.of("ashlar.nodes", NODE, "ashlar.timeout", "1m", "spring.application.name", name));
+    private final Map<String, Object> variables = new HashMap<>();
     private final Map<String, Object> beans = new HashMap<>();
 
     /** Adds properties for all later applications of this test. */
@@ -77,6 +83,7 @@ class AutoConfigurationTest {
     private void run(Consumer<ApplicationContext> test) {
         try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
             context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("test", properties));
+            context.getEnvironment().getPropertySources().replace("systemEnvironment", new SystemEnvironmentPropertySource("systemEnvironment", variables));
             beans.forEach(context.getBeanFactory()::registerSingleton);
             context.register(Application.class);
             context.refresh();
@@ -161,8 +168,52 @@ class AutoConfigurationTest {
     }
 
     @Test
+    void onePropertySwitchesTheStarterOff() {
+        with(ALL_TABLES).with("ashlar.enabled=false").run(context -> assertThat(context.getBeanDefinitionNames())
+                .noneMatch(bean -> bean.startsWith("ashlar") || context.getType(bean).getPackageName().matches("org.ashlar.(spring|client)")));
+    }
+
+    @Test
+    void theStoreOutlivesALockThatIsReleasedDuringTheShutdown() throws InterruptedException {
+        CompletableFuture<Store> store = new CompletableFuture<>();
+        CompletableFuture<Void> destroyed = new CompletableFuture<>();
+        with(ALL_TABLES).run(context -> {
+            store.complete(context.getBean(Store.class));
+            SimpleLock lock = context.getBean(LockProvider.class).lock(new LockConfiguration(Instant.now(), name, Fixtures.HOUR, Duration.ZERO)).get();
+            // Like a scheduler, this bean only tells the job to stop.
+            ((DefaultSingletonBeanRegistry) context.getAutowireCapableBeanFactory()).registerDisposableBean("jobs", () -> destroyed.complete(null));
+            destroyed.thenRunAsync(lock::unlock, CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS));
+        });
+        Fixtures.waitUntil(store.join()::isClosed);
+        assertThat(STORE.table("locks").exists(name)).isFalse();
+    }
+
+    @Test
+    void theTimeToLiveAppliesToNamesWithDotsAndFromTheEnvironment() {
+        variables.putAll(Map.of("ASHLAR_CACHE_CACHES_USERPROFILES_TIMETOLIVE", "3d", "ASHLAR_CACHE_CACHES_SHOP_OFFERS_TIMETOLIVE", "3d",
+                "ASHLAR_CACHE_CACHES_NEWS_TIME_TO_LIVE", "3d", "ASHLAR_CACHE_SERVICE_HOST", "set by Kubernetes"));
+        with("ashlar.cache.table=cache", "ashlar.cache.caches.shop.prices.time-to-live=3d", "ashlar.cache.caches[shop.stock].timeToLive=3d").run(context -> {
+            for (String cache : List.of("shop.prices", "shop.stock", "userProfiles", "shop.offers", "news")) {
+                cache(context, cache).put("tea", 1);
+                assertThat(timeLeft(STORE.table("cache").get("spring:cache:" + name + ":" + cache + ":tea"))).as(cache).isGreaterThan(Duration.ofDays(2));
+            }
+        });
+    }
+
+    @Test
+    void anUnknownPropertyOfTheCachesFailsTheStart() {
+        for (String property : List.of("ashlar.cache.ttl", "ashlar.cache.caches.prices.ttl")) {
+            assertThatThrownBy(() -> with("ashlar.cache.table=cache", property + "=1h").run(context -> {})).rootCause().hasMessageContaining(property);
+            properties.remove(property);
+        }
+    }
+
+    @Test
     void anotherCacheTypeSwitchesTheCacheManagerOff() {
-        with(ALL_TABLES).with("spring.cache.type=none").run(context -> assertThat(context.getBeanNamesForType(CacheManager.class)).isEmpty());
+        with(ALL_TABLES).with("spring.cache.type=none").with("ashlar.cache.table=missing").run(context -> {
+            assertThat(context.getBeanNamesForType(CacheManager.class)).isEmpty();
+            assertThat(health(context)).startsWith("UP");
+        });
     }
 
     @Test
@@ -208,7 +259,12 @@ class AutoConfigurationTest {
         String bundle = "spring.ssl.bundle.pem.db.";
         with(TLS_NODE, "ashlar.ssl.bundle=db", bundle + "keystore.certificate=" + TLS_DIRECTORY + "/client.crt",
                 bundle + "keystore.private-key=" + TLS_DIRECTORY + "/client.key", bundle + "truststore.certificate=" + TLS_DIRECTORY + "/authority.crt")
-                .run(context -> assertThat(health(context)).startsWith("UP"));
+                .with(bundle + "options.enabled-protocols=TLSv1.3").run(context -> assertThat(health(context)).startsWith("UP"));
+        // The node supports neither this cipher nor this protocol.
+        with("ashlar.timeout=1s", bundle + "options.ciphers=TLS_DHE_DSS_WITH_AES_128_CBC_SHA")
+                .run(context -> assertThat(health(context)).startsWith("DOWN"));
+        properties.remove(bundle + "options.ciphers");
+        with(bundle + "options.enabled-protocols=TLSv1.1").run(context -> assertThat(health(context)).startsWith("DOWN"));
     }
 
     @Test

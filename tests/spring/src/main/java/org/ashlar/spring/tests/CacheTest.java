@@ -8,6 +8,7 @@ import static org.ashlar.spring.tests.Fixtures.randomBytes;
 import static org.ashlar.spring.tests.Fixtures.unique;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -22,14 +23,17 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import org.ashlar.client.Ashlar;
 import org.ashlar.client.Entry;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Store;
 import org.ashlar.client.Table;
+import org.ashlar.client.UnavailableException;
 import org.ashlar.spring.AshlarCacheManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -128,6 +132,72 @@ class CacheTest {
         table.save(missing, table.get(teaKey.replace(":tea", ":milk")).value(), Duration.ofMinutes(10));
         assertThat(cache.get("tea", String.class)).isEqualTo("new");
         assertThat(table.get(teaKey).exists()).isFalse();
+    }
+
+    @Test
+    void aHitReplacesTheSiblingsThatConcurrentFillsHaveLeft() {
+        for (List<String> values : List.of(List.of("green", "black", "white"), List.of("green", "green", "green"))) {
+            cache.evict("tea");
+            Entry<byte[]> missing = table.get(teaKey);
+            for (String value : values) {
+                cache.put("milk", value);
+                table.save(missing, table.get(teaKey.replace(":tea", ":milk")).value(), HOUR);
+            }
+            assertThat(table.get(teaKey).versions()).isEqualTo(3);
+            assertThat(cache.get("tea", String.class)).isEqualTo(values.get(2));
+            assertThat(table.get(teaKey).versions()).isEqualTo(1);
+            assertThat(Fixtures.timeLeft(table.get(teaKey))).isBetween(Duration.ofMinutes(50), HOUR);
+            assertThat(cache.get("tea", String.class)).isEqualTo(values.get(2));
+        }
+    }
+
+    @Test
+    void aTableAtItsQuotaCachesNothingNewAndFailsNoCall() throws InterruptedException {
+        String name = "t" + namespace.substring(0, 8);
+        Fixtures.manageTable("create " + name + " --quota-bytes 1KiB");
+        try (AshlarCacheManager small = new AshlarCacheManager(STORE, name, namespace, JAVA, any -> HOUR)) {
+            Cache full = small.getCache("prices");
+            full.put("tea", 1);
+            Fixtures.waitUntil(() -> {
+                String key = unique();
+                full.put(key, randomBytes(5000));
+                return full.get(key) == null;
+            });
+            assertThat(full.get("milk", () -> "loaded")).isEqualTo("loaded");
+            full.put("tea", randomBytes(5000));
+            assertThat(full.get("tea")).isNull();
+        }
+    }
+
+    @Test
+    void anInvalidRequestOfAnotherKindIsAnError() {
+        try (AshlarCacheManager endless = new AshlarCacheManager(STORE, "cache", namespace, JAVA, any -> Duration.ofDays(2000 * 365))) {
+            assertThatThrownBy(() -> endless.getCache("prices").put("tea", 1)).isInstanceOf(RejectedException.class);
+        }
+    }
+
+    @Test
+    void whileTheClusterIsSilentReadsAndPutsSendNothingButEvictionsAreTried() throws IOException, InterruptedException {
+        List<String> calls = new CopyOnWriteArrayList<>();
+        try (Relay relay = new Relay(Fixtures.NODE);
+                Store store = Ashlar.builder().nodes(relay.address()).addresses(Map.of(Fixtures.NODE, relay.address())).around((call, tableName) -> {
+                    calls.add(call);
+                    return (failure, timing) -> {};
+                }).connect();
+                AshlarCacheManager relayed = new AshlarCacheManager(store, "cache", namespace, JAVA, name -> HOUR)) {
+            Cache prices = relayed.getCache("prices");
+            cache.put("tea", 3);
+            relay.dropAllResponses(true);
+            assertThatThrownBy(() -> prices.get("tea")).isInstanceOf(UnavailableException.class);
+            Fixtures.waitUntil(() -> calls.stream().filter("getMany"::equals).count() > 1);
+            calls.clear();
+            assertThatThrownBy(() -> prices.get("tea")).isInstanceOf(UnavailableException.class);
+            assertThatThrownBy(() -> prices.put("tea", 4)).isInstanceOf(UnavailableException.class);
+            assertThatThrownBy(() -> prices.evict("milk")).isInstanceOf(UnavailableException.class);
+            assertThat(calls).filteredOn(call -> !call.equals("getMany")).containsExactly("remove");
+            relay.dropAllResponses(false);
+            Fixtures.waitUntil(() -> catchThrowable(() -> assertThat(prices.get("tea", Integer.class)).isEqualTo(3)) == null);
+        }
     }
 
     @Test

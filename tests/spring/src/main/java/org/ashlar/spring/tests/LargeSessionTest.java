@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,11 +23,9 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.ashlar.client.Ashlar;
 import org.ashlar.client.Entry;
-import org.ashlar.client.ErrorCode;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Store;
 import org.ashlar.client.Table;
-import org.ashlar.client.UnavailableException;
 import org.ashlar.spring.AshlarSessionRepository;
 import org.junit.jupiter.api.Test;
 import org.springframework.session.Session;
@@ -71,7 +68,7 @@ class LargeSessionTest {
 
     private void replace(String id, List<byte[]> siblings) {
         Entry<byte[]> read = stored(id);
-        siblings.forEach(sibling -> table.save(read, sibling));
+        siblings.forEach(sibling -> table.withMergedLimit().save(read, sibling));
     }
 
     /** Returns a session to which concurrent requests have each added 4,000 bytes. */
@@ -83,12 +80,12 @@ class LargeSessionTest {
     }
 
     @Test
-    void aSessionThatHasMergedBeyondTheLimitAcceptsChangesAndItsSiblingsStayFew() {
+    void aSessionThatHasMergedBeyondTheLimitAcceptsChangesAndBecomesOneValue() {
         String id = mergedFrom(3);
         for (int i = 0; i < 20; i++) {
             sessions.request(id, setting("item" + i, i));
             assertThat(sessions.attributes(id)).isEqualTo(expected);
-            assertThat(stored(id).siblings()).hasSizeBetween(2, 4);
+            assertThat(stored(id).siblings()).hasSize(1);
         }
         sessions.request(id, session -> session.removeAttribute("large1"));
         expected.remove("large1");
@@ -113,26 +110,26 @@ class LargeSessionTest {
     }
 
     @Test
-    void concurrentRequestsWhosePartsExceedTheLimitOfSiblingsLoseNoAttribute() {
+    void concurrentRequestsOfAHundredInstancesLoseNoAttribute() {
         String id = mergedFrom(3);
-        List<Session> requests = IntStream.range(0, 60).mapToObj(i -> sessions.begin(id)).toList();
-        List<Consumer<Session>> changes = IntStream.range(0, 60).mapToObj(i -> setting("item" + i, i)).toList();
+        List<Session> requests = IntStream.range(0, 100).mapToObj(i -> sessions.begin(id)).toList();
+        List<Consumer<Session>> changes = IntStream.range(0, 100).mapToObj(i -> setting("item" + i, i)).toList();
         inParallel(requests.size(), i -> open(STORE, "sessions").finish(requests.get(i), changes.get(i)));
         assertThat(sessions.attributes(id)).isEqualTo(expected);
     }
 
     @Test
-    void concurrentRequestsInOneProcessDoNotEachLeaveASetOfParts() {
+    void concurrentRequestsInOneProcessDoNotEachLeaveASibling() {
         String id = sessions.request(mergedFrom(3), setting("cart", "tea"));
         List<Session> requests = IntStream.range(0, 20).mapToObj(i -> sessions.begin(id)).toList();
         List<Consumer<Session>> changes = IntStream.range(0, 20).mapToObj(i -> setting("item" + i, i)).toList();
         inParallel(requests.size(), i -> sessions.finish(requests.get(i), changes.get(i)));
         assertThat(sessions.attributes(id)).isEqualTo(expected);
-        assertThat(stored(id).siblings()).hasSizeBetween(2, 4);
+        assertThat(stored(id).siblings()).hasSize(1);
     }
 
     @Test
-    void aSaveSucceedsIfTheResponseToAPartIsLost() throws IOException {
+    void aSaveSucceedsIfItsResponseIsLost() throws IOException {
         String id = mergedFrom(3);
         try (Relay relay = new Relay(Fixtures.NODE);
                 Store store = Ashlar.builder().nodes(relay.address()).addresses(Map.of(Fixtures.NODE, relay.address()))
@@ -170,55 +167,34 @@ class LargeSessionTest {
     @Test
     void aSessionAtTheLimitOfSiblingsAcceptsAChange() {
         String id = mergedFrom(3);
-        collide(id, IntStream.range(0, 40).mapToObj(i -> setting("item" + i, i)).toList());
+        collide(id, IntStream.range(0, 101).mapToObj(i -> setting("item" + i, i)).toList());
         assertThat(stored(id).siblings()).hasSizeGreaterThan(100);
         sessions.request(id, setting("cart", "tea"));
         assertThat(sessions.attributes(id)).isEqualTo(expected);
-        assertThat(stored(id).siblings()).hasSizeBetween(2, 4);
+        assertThat(stored(id).siblings()).hasSize(1);
     }
 
-    /** Sets attributes that together need three values. */
+    /** Sets attributes that together exceed the limit. */
     private static Consumer<Session> largeChange(String prefix) {
         List<String> values = IntStream.range(0, 3).mapToObj(i -> incompressible(6000)).toList();
         return session -> IntStream.range(0, values.size()).forEach(i -> session.setAttribute(prefix + i, values.get(i)));
     }
 
-    /** Runs a save whose thread is interrupted after this many writes. */
-    private void failAfter(int writes, Consumer<Sessions> save) {
-        AtomicInteger writesLeft = new AtomicInteger(writes);
-        try (Store store = Ashlar.builder().nodes(Fixtures.NODE).timeout(Duration.ofMinutes(1)).onCall(attempt -> {
-            if (attempt.table().equals("sessions") && attempt.call().equals("put") && !attempt.failed() && writesLeft.decrementAndGet() == 0) {
-                Thread.currentThread().interrupt();
-            }
-        }).connect()) {
-            assertThatThrownBy(() -> save.accept(open(store, "sessions"))).isInstanceOf(UnavailableException.class);
-            Thread.interrupted();
-        }
-    }
-
     @Test
-    void aSaveThatFailsAfterAnyOfItsWritesChangesNothing() {
+    void aSaveStartsAgainIfConcurrentSavesHaveLeftNoRoomForIt() {
         String id = mergedFrom(3);
-        Duration timeout = sessions.repository().findById(id).getMaxInactiveInterval();
-        for (Consumer<Session> change : List.of(session -> session.setAttribute("cart", "tea"), largeChange("large"))) {
-            for (int writes = 1; writes <= 2; writes++) {
-                failAfter(writes, failing -> failing.request(id, change.andThen(session -> session.setMaxInactiveInterval(Duration.ofDays(9)))));
-                assertThat(sessions.attributes(id)).isEqualTo(expected);
-                assertThat(sessions.repository().findById(id).getMaxInactiveInterval()).isEqualTo(timeout);
-            }
+        AtomicReference<Runnable> afterNextRequest = new AtomicReference<>();
+        try (Store store = Fixtures.connectWithHook(afterNextRequest)) {
+            Sessions hooked = open(store, "sessions");
+            Session session = hooked.begin(id);
+            Entry<byte[]> read = stored(id);
+            Runnable fill = () -> List.of(1_000_000, 100_000, 10_000, 1000).forEach(bytes -> assertThatThrownBy(() -> IntStream.range(0, 20)
+                    .forEach(i -> table.withMergedLimit().addSibling(read, new byte[bytes]))).isInstanceOf(RejectedException.class));
+            afterNextRequest.set(() -> afterNextRequest.set(fill)); // The save reads again once it is its turn.
+            hooked.finish(session, setting("cart", incompressible(4000)));
         }
-        assertThat(sessions.attributes(sessions.request(id, setting("cart", "milk")))).isEqualTo(expected);
-    }
-
-    @Test
-    void aNewSessionWhoseSaveFailsIsMissingAndCanBeSavedAgain() {
-        for (int writes = 1; writes <= 3; writes++) {
-            Session session = sessions.repository().createSession();
-            failAfter(writes, failing -> failing.finish(session, largeChange("large")));
-            assertThat(sessions.attributes(session.getId())).isNull();
-            sessions.repository().save(session);
-            assertThat(sessions.attributes(session.getId())).containsOnlyKeys("large0", "large1", "large2");
-        }
+        assertThat(sessions.attributes(id)).isEqualTo(expected);
+        assertThat(stored(id).versions()).isEqualTo(1);
     }
 
     @Test
@@ -236,28 +212,15 @@ class LargeSessionTest {
     }
 
     @Test
-    void noWriteIsRejectedAndTheLimitIsThatOfTheNodes() {
-        AtomicInteger rejected = new AtomicInteger();
-        for (String node : List.of(Fixtures.NODE, System.getProperty("test.shifted.node"))) {
-            try (Store store = Ashlar.builder().nodes(node).timeout(Duration.ofMinutes(1))
-                    .onCall(attempt -> rejected.addAndGet(attempt.code() == ErrorCode.INVALID_REQUEST ? 1 : 0)).connect()) {
-                Sessions counted = open(store, "sessions");
-                String id = counted.request(counted.create(Map.of()), largeChange("large"));
-                counted.request(id, session -> session.setAttribute("cart", "tea"));
-                assertThat(store.table("sessions").withLatest().get(stored(id).key()).siblings()).hasSize(node.equals(Fixtures.NODE) ? 4 : 1);
-            }
+    void eachSaveIsOneWrite() {
+        AtomicInteger writes = new AtomicInteger();
+        try (Store store = Ashlar.builder().nodes(Fixtures.NODE).timeout(Duration.ofMinutes(1))
+                .onCall(attempt -> writes.addAndGet(attempt.call().equals("put") ? 1 : 0)).connect()) {
+            Sessions counted = open(store, "sessions");
+            String id = counted.request(counted.create(Map.of()), largeChange("large"));
+            assertThat(counted.attributes(counted.request(id, session -> session.setAttribute("cart", "tea")))).hasSize(4);
         }
-        assertThat(rejected).hasValue(0);
-    }
-
-    @Test
-    void aSessionThatLacksAPartIsMissingAndIsNotOverwritten() {
-        String id = sessions.request(mergedFrom(3), setting("cart", "tea"));
-        Session slow = sessions.begin(id);
-        List<byte[]> parts = stored(id).siblings();
-        replace(id, parts.stream().sorted(Comparator.comparingInt(part -> part.length)).limit(parts.size() - 1).toList());
-        assertThat(sessions.attributes(id)).isNull();
-        assertThatThrownBy(() -> sessions.finish(slow, session -> session.setAttribute("cart", "milk"))).hasMessageContaining("parts");
+        assertThat(writes).hasValue(3);
     }
 
     @Test
@@ -280,17 +243,17 @@ class LargeSessionTest {
     }
 
     @Test
-    void allPartsKeepTheirExpiryWhenAnotherUserChangesTheSession() {
+    void aLargeSessionKeepsItsExpiryWhenAnotherUserChangesTheSession() {
         String id = sessions.request(mergedFrom(3), session -> session.setMaxInactiveInterval(Duration.ofDays(1)));
         Entry<byte[]> read = stored(id);
-        read.siblings().forEach(part -> table.save(read, part, Duration.ofMinutes(20)));
+        read.siblings().forEach(part -> table.withMergedLimit().save(read, part, Duration.ofMinutes(20)));
         sessions.finish(sessions.repository().findById(id), setting("expired", true));
         assertThat(sessions.attributes(id)).isEqualTo(expected);
         assertThat(timeLeft(table.withMerge(siblings -> siblings.get(0)).get(read.key()))).isLessThan(Duration.ofMinutes(21));
     }
 
     @Test
-    void aTableWithVectorClocksKeepsAllParts() {
+    void aTableWithVectorClocksKeepsALargeSession() {
         Sessions withClocks = open(STORE, "clocks");
         String id = withClocks.create(Map.of());
         for (int i = 0; i < 6; i++) {

@@ -12,9 +12,12 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.ashlar.client.Entry;
+import org.ashlar.client.Table;
 import org.ashlar.spring.AshlarSessionRepository;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,10 +25,11 @@ import org.junit.jupiter.api.Test;
 import org.springframework.session.FindByIndexNameSessionRepository;
 import org.springframework.session.Session;
 
-/** Shares sessions with the first released starter, as during a rolling deployment. That starter cannot divide a session into parts. */
+/** Shares sessions with the starter of 0.15.0, as during a rolling deployment. That starter divides a large session into parts. */
 class ReleasedStarterSessionTest {
     private final String namespace = Fixtures.unique();
     private final Sessions current = Sessions.of(new AshlarSessionRepository(STORE, "sessions", "session-index", namespace, JAVA));
+    private final Table<byte[]> table = STORE.table("sessions").withLatest();
     private AutoCloseable releasedStore;
     private Sessions released;
 
@@ -73,30 +77,28 @@ class ReleasedStarterSessionTest {
         }
     }
 
-    @Test
-    void aLargeSaveSurvivesSavesOfBothStartersBetweenItsWrites() {
-        String id = current.create(Map.of());
-        OvertakenSaveTest.saveWithPauses(namespace, id, OvertakenSaveTest::setLargeAttributes, Map.of(1, () -> {
-            released.request(id, session -> session.setAttribute("old", 1));
-            current.request(id, session -> session.setAttribute("new", 1));
-        }));
-        assertThat(current.attributes(id)).containsOnlyKeys("first", "second", "old", "new");
+    private static void setLargeAttributes(Session session) {
+        List.of("first", "second").forEach(name -> session.setAttribute(name, randomBytes(6000)));
+    }
+
+    private Entry<byte[]> stored(String id) {
+        return table.get("spring:session:" + namespace + ":" + id);
+    }
+
+    private String divided() {
+        String id = released.request(released.create(Map.of(Sessions.USER, "ann")), ReleasedStarterSessionTest::setLargeAttributes);
+        assertThat(stored(id).siblings()).hasSizeGreaterThan(2);
+        return id;
     }
 
     @Test
-    void noOrderOfSavesByBothStartersAndAFastClockLosesTheSession() {
-        Sessions large = Sessions.of(new AshlarSessionRepository(Interleaving.STORE, "sessions", null, namespace, JAVA));
+    void noOrderOfSavesByBothStartersAndAFastClockLosesAChange() {
         Sessions fast = FastClock.open(Interleaving.STORE, namespace);
         for (int seed = 0; seed < 60; seed++) {
-            String id = current.create(Map.of("cart", "tea"));
-            Interleaving.run(seed, () -> large.request(id, OvertakenSaveTest::setLargeAttributes), () -> {
-                try {
-                    released.request(id, session -> session.setAttribute("old", 1));
-                } catch (RuntimeException e) {
-                    assertThat(e).hasMessageContaining("limits.entry_bytes");
-                }
-            }, () -> List.of(1, 2).forEach(number -> fast.request(id, session -> session.setAttribute("new", number))));
-            assertThat(current.attributes(id)).as("seed %d", seed).containsEntry("cart", "tea").containsEntry("new", 2);
+            String id = seed % 2 == 0 ? divided() : current.create(Map.of(Sessions.USER, "ann"));
+            Interleaving.run(seed, () -> released.request(id, ReleasedStarterSessionTest::setLargeAttributes),
+                    () -> List.of(1, 2).forEach(number -> fast.request(id, session -> session.setAttribute("new", number))));
+            assertThat(current.attributes(id)).as("seed %d", seed).containsOnlyKeys(Sessions.USER, "first", "second", "new").containsEntry("new", 2);
         }
     }
 
@@ -111,16 +113,27 @@ class ReleasedStarterSessionTest {
     }
 
     @Test
-    void theReleasedStarterReadsShrinksAndEndsASessionInPartsButCannotKeepItLarge() {
-        Map<String, Object> large = Map.of("first", randomBytes(6000), "second", randomBytes(6000));
-        String id = current.create(large);
-        assertThat(released.attributes(released.request(id, session -> {}))).usingRecursiveComparison().isEqualTo(current.attributes(id));
-        assertThatThrownBy(() -> released.request(id, session -> session.setAttribute("cart", "tea"))).hasMessageContaining("limits.entry_bytes");
-        assertThatThrownBy(() -> released.request(id, Session::changeSessionId)).hasMessageContaining("limits.entry_bytes");
-        assertThat(current.attributes(released.request(id, session -> session.removeAttribute("first")))).containsOnlyKeys("second");
+    void aDividedSessionIsReadChangedMovedAndEnded() {
+        for (Consumer<Session> move : List.<Consumer<Session>>of(session -> {}, Session::changeSessionId)) {
+            String id = divided();
+            assertThat(current.attributes(id)).usingRecursiveComparison().isEqualTo(released.attributes(id));
+            id = current.request(id, move.andThen(session -> session.setAttribute("cart", "tea")));
+            assertThat(stored(id).versions()).isEqualTo(1);
+            assertThat(current.attributes(released.request(id, session -> session.setAttribute("old", 1)))).hasSize(5);
+            current.repository().deleteById(id);
+            assertThat(released.attributes(id)).isNull();
+        }
+    }
 
-        String ended = current.create(large);
-        released.repository().deleteById(ended);
-        assertThat(current.attributes(ended)).isNull();
+    @Test
+    void aSessionThatLacksAPartIsMissingAndIsNotOverwrittenButIsListed() {
+        String id = released.request(divided(), session -> session.setAttribute("cart", "tea"));
+        Session slow = current.begin(id);
+        Entry<byte[]> read = stored(id);
+        read.siblings().stream().sorted(Comparator.comparingInt(part -> part.length)).limit(read.siblings().size() - 1)
+                .forEach(part -> table.save(read, part));
+        assertThat(current.attributes(id)).isNull();
+        assertThatThrownBy(() -> current.finish(slow, session -> session.setAttribute("cart", "milk"))).hasMessageContaining("parts");
+        assertThat(current.repository().findByPrincipalName("ann")).containsOnlyKeys(id);
     }
 }

@@ -28,7 +28,11 @@ import org.ashlar.client.Table;
 import org.ashlar.spring.AshlarSerializer;
 import org.ashlar.spring.AshlarSessionRepository;
 import org.junit.jupiter.api.Test;
+import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.core.context.SecurityContextImpl;
+import org.springframework.security.core.session.SessionInformation;
 import org.springframework.session.Session;
+import org.springframework.session.security.SpringSessionBackedSessionRegistry;
 
 /** Tests what {@link JdbcComparisonTest} cannot: races, lifetimes, and what is stored. */
 class SessionTest {
@@ -261,6 +265,22 @@ class SessionTest {
         AshlarSerializer strict = AshlarSerializer.java(getClass().getClassLoader(), ObjectInputFilter.Config.createFilter("!java.time.*"));
         assertThat(open("sessions", null, namespace, strict).attributes(id)).isNull();
         assertThat(sessions.attributes(id)).containsOnlyKeys("since");
+    }
+
+    @Test
+    void anUnreadableSessionIsListedForItsUserAndCanBeExpiredAndDeleted() {
+        AshlarSerializer strict = AshlarSerializer.java(getClass().getClassLoader(), ObjectInputFilter.Config.createFilter("!org.springframework.**"));
+        for (String indexTable : Arrays.asList("session-index", null)) {
+            String id = sessions.create(Map.of("SPRING_SECURITY_CONTEXT", new SecurityContextImpl(new TestingAuthenticationToken("ann", ""))));
+            Sessions upgraded = open("sessions", indexTable, namespace, strict);
+            List<SessionInformation> listed = new SpringSessionBackedSessionRegistry<>(upgraded.repository()).getAllSessions("ann", false);
+            assertThat(upgraded.attributes(id)).isNull();
+            assertThat(listed).singleElement().satisfies(SessionInformation::expireNow);
+            assertThat(new SpringSessionBackedSessionRegistry<>(sessions.repository()).getAllSessions("ann", true)).singleElement()
+                    .matches(one -> one.isExpired() && one.getPrincipal().equals("ann"));
+            upgraded.repository().findByPrincipalName("ann").keySet().forEach(upgraded.repository()::deleteById);
+            assertThat(sessions.attributes(id)).isNull();
+        }
     }
 
     @Test
