@@ -136,6 +136,14 @@ struct SecurityStatus {
   /** In mode "both": the names of the nodes that are up but not connected with TLS. */
   5: optional list<string> plain_nodes
 }
+/** A table that is the target of a mirror. */
+struct MirrorStatus {
+  1: string table
+  /** The age of the recovery point. Absent while the table is not a complete copy. */
+  2: optional i64 lag_ms
+  /** The mirror waits for an operator, because its source may have lost data. */
+  3: bool stopped
+}
 struct StatusResponse {
   1: i32 status
   2: string version
@@ -195,6 +203,8 @@ struct StatusResponse {
    * and for a node that was force-removed, whose disk may hold the last copy of some keys.
    */
   28: optional bool handed_over
+  /** Only the first five members that are up report the mirror targets. Nodes before 0.16.0 do not send this field. */
+  29: optional list<MirrorStatus> mirrors
 }
 
 struct ReplicationEntry {

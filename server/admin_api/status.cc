@@ -99,6 +99,13 @@ Result<void> fill_status(const Asking& asking, const thrift::StatusRequest& aske
     status.__set_removed(facts.is_removed);
     status.__set_handed_over(facts.has_handed_over);
     status.__set_replicator(facts.replicator);
+    status.__isset.mirrors = true;
+    for (const TableLag& table : facts.mirrors) {
+        thrift::MirrorStatus& mirror = status.mirrors.emplace_back();
+        mirror.table = table.table;
+        if (table.lag) mirror.__set_lag_ms((table.lag->us + 999) / 1000);
+        mirror.stopped = table.is_stopped;
+    }
     status.incarnation = static_cast<std::int32_t>(facts.incarnation);
     for (std::size_t i = 0; i < facts.ring->members.size(); ++i) {
         const Member& from = facts.ring->members[i];

@@ -6,12 +6,15 @@
 #include <set>
 #include <vector>
 
+#include "kit/quantity.h"
 #include "kit/text.h"
 
 namespace ashlar::server {
 namespace {
 
 constexpr std::int64_t shares_most = 65'536, record_number_most = std::int64_t{1} << 52;
+/// The same threshold as in the alert AshlarMirrorBehind.
+constexpr Duration tolerable_mirror_lag = seconds(60);
 
 /// Returns the text that follows the name of a JSON field. A record is a flat JSON object without spaces, and quotes
 /// inside its strings are escaped, so the search cannot match inside a string.
@@ -52,6 +55,7 @@ std::optional<ShareProgress> parse_progress(View record) {
         out.synced = WallTime{number("synced_us") - upstream_lag_us};
     out.stored_lag = Duration{number("lag_us") + upstream_lag_us};
     out.is_stopped = !record_string(record, "stop").empty();
+    out.other_settings = record_string(record, "other_settings");
     return out;
 }
 
@@ -74,12 +78,25 @@ TableLag lag_of_shares(std::span<const ShareProgress> shares, WallTime wall, Ins
         }
         const ShareProgress* latest = open.empty() ? nullptr : &shares[std::get<2>(*open.rbegin())];
         out.is_stopped = out.is_stopped || (latest != nullptr && latest->is_stopped);
+        if (latest != nullptr && out.other_settings.empty()) out.other_settings = latest->other_settings;
         if (latest == nullptr || !latest->synced) out.lag.reset();
         if (!out.lag) continue;
         out.lag = Duration{
             std::max({out.lag->us, wall.us - latest->synced->us, latest->stored_lag.us + (steady - latest->seen).us})};
     }
     return out;
+}
+
+std::string mirror_problem(const TableLag& table) {
+    const std::string mirror = kit::text("the mirror into table '", table.table, "' ");
+    if (table.is_stopped)
+        return mirror +
+               "has stopped, because this table may hold the last copy of some data: run the mirror's command to see "
+               "why and how to go on";
+    if (!table.lag) return mirror + "has not completed its copy, so keys of any age would be missing after a failover";
+    if (*table.lag <= tolerable_mirror_lag) return "";
+    return kit::text(mirror, "is ", kit::approximate_seconds(table.lag->us / 1'000'000),
+                     " behind: check that it is running and can reach both clusters");
 }
 
 }  // namespace ashlar::server

@@ -14,6 +14,7 @@ struct TableLag {
     std::string table;
     std::optional<Duration> lag;  ///< Unset while some keys have never been in sync with the source.
     bool is_stopped = false;
+    std::string other_settings = {};  ///< How the table's settings differ from those of its source, or empty.
 };
 
 /// The contents of the progress record for one share of a mirrored table's keys.
@@ -26,6 +27,7 @@ struct ShareProgress {
     std::optional<WallTime> synced;
     Duration stored_lag{0};  ///< The lag when the record was written.
     bool is_stopped = false;
+    std::string other_settings;
     Instant seen;  ///< When this node first read this version of the record.
 };
 
@@ -36,5 +38,8 @@ std::optional<ShareProgress> parse_progress(View record);
 /// counts. A share's lag is at least its stored lag plus the time since this node first saw the record. The lag of a
 /// dead mirror therefore keeps growing even if the wall clocks disagree.
 TableLag lag_of_shares(std::span<const ShareProgress> shares, WallTime wall, Instant steady);
+
+/// Returns why the table cannot be relied on in a failover, or an empty string if it can.
+std::string mirror_problem(const TableLag& table);
 
 }  // namespace ashlar::server

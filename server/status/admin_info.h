@@ -18,6 +18,7 @@
 #include "port/admin_calls.h"
 #include "server/inspect/admin_job.h"
 #include "server/inspect/shares.h"
+#include "server/mirrors/table_lag.h"
 #include "server/planning/capacity.h"
 #include "tables/table_usage.h"
 #include "wire/message.h"
@@ -106,6 +107,7 @@ struct StatusFacts {
     bool is_removed = false;                                  ///< This node has left the cluster or was replaced.
     bool has_handed_over = false;                             ///< See StatusResponse.handed_over.
     std::string replicator{};                                 ///< The name of the replicator in use.
+    std::vector<TableLag> mirrors{};
     // The fields below are used only for monitoring.
     std::vector<std::string> refused_tables;  ///< Tables with keys that are unavailable at the default levels.
     std::size_t requests_in_flight = 0;

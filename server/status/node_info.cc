@@ -300,12 +300,15 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     for (const std::string& table : unplaced)
         out.verdict.warn(kit::text("table '", table, "' has no replicas, because its data centres have no nodes: ",
                                    balance::unplaced_table_advice(table)));
-    for (const TableLag& one : at.modules->mirror_lags->lags(at.clock.now())) {
-        if (!one.is_stopped) continue;
-        out.verdict.health = std::max(out.verdict.health, Health::warning);
-        out.verdict.warn(kit::text("the mirror into table '", one.table,
-                                   "' has stopped, because this table may hold the last copy of some data: run the "
-                                   "mirror's command to see why and how to go on"));
+    out.mirrors = at.modules->mirror_lags->lags(at.clock.now());
+    for (const TableLag& one : out.mirrors) {
+        if (std::string problem = mirror_problem(one); !problem.empty()) {
+            out.verdict.health = std::max(out.verdict.health, Health::warning);
+            out.verdict.warn(std::move(problem));
+        }
+        if (!one.other_settings.empty())
+            out.verdict.warn(kit::text("table '", one.table, "' has other settings than the source of its mirror (",
+                                       one.other_settings, "), which will apply after a failover"));
     }
     add_security_warnings(at, out.verdict);
     for (std::string& one : token_expiry_warnings(state.agreed.settings, at.clock.now().wall))

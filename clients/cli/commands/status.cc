@@ -90,6 +90,15 @@ json::array json_convergence(const thrift::StatusResponse& status) {
     return out;
 }
 
+json::array json_mirrors(const thrift::StatusResponse& status) {
+    json::array out;
+    for (const auto& mirror : status.mirrors)
+        out.push_back({{"table", mirror.table},
+                       {"lag_ms", mirror.__isset.lag_ms ? json::value(mirror.lag_ms) : nullptr},
+                       {"stopped", mirror.stopped}});
+    return out;
+}
+
 /// Of a node of an older release, which does not say: empty.
 const char* health_name(std::int32_t health) {
     if (health == thrift::g_ashlar_admin_constants.HEALTH_GOOD) return "good";
@@ -179,6 +188,7 @@ void print_json(const thrift::StatusResponse& status, bool counters, Session& se
     document["engine"] = json_facts(status.engine);
     document["standing"] = standing_of(status);
     if (status.__isset.replicator) document["replicator"] = status.replicator;
+    if (status.__isset.mirrors) document["mirrors"] = json_mirrors(status);
     if (counters) document["counters"] = json_facts(status.counters);
     session.document(document);
 }
@@ -205,6 +215,16 @@ void print_convergence(const thrift::StatusResponse& status, Output& out) {
     else if (std::ranges::any_of(status.convergence, [](const auto& table) { return table.tombstones_waiting > 0; }))
         out.line(
             "tombstones are removed once all replicas have been in sync for limits.tombstone_grace (default 10 min)");
+}
+
+void print_mirrors(const thrift::StatusResponse& status, Output& out) {
+    if (status.mirrors.empty()) return;
+    out.line("");
+    Grid grid({"MIRROR TARGET", "LAG"});
+    for (const auto& mirror : status.mirrors)
+        grid.add({escape(mirror.table), (mirror.__isset.lag_ms ? age_text(mirror.lag_ms) : "unknown") +
+                                            (mirror.stopped ? " (stopped)" : "")});
+    grid.print(out);
 }
 
 void print_facts(const char* title, const std::vector<thrift::Fact>& facts, Session& session) {
@@ -265,6 +285,7 @@ Exit run(const Status& wanted, Session& session) {
     }
     print_nodes(*status, wanted.all, out);
     print_convergence(*status, out);
+    print_mirrors(*status, out);
     if (wanted.counters) {
         print_facts("ENGINE", status->engine, session);
         print_facts("COUNTER", status->counters, session);
