@@ -171,8 +171,8 @@ groups:
         annotations:
           summary: "The mirror into table {{ $labels.table }} has stopped, because its source may have lost data"
           action: >-
-            Keep this table, which may hold the last copy. Run the mirror's command to see why it has stopped, list the keys with
-            --compare, and then run it with --copy-back or --accept-loss.
+            Keep this table, which may hold the last copy. Run the mirror's command to see why it has stopped, and choose what to
+            rescue with ashlar reconcile.
 
       - alert: AshlarHintsNearlyFull
         expr: >-

@@ -72,7 +72,7 @@ class Copies(unittest.TestCase):
         ok(self.west.cli, "table", "promote", TABLE)
         ok(self.east.cli, "table", "demote", TABLE)
         self.assertEqual(self.west.cli("follow", TABLE, *into(self.east.daemon), "--until-caught-up").returncode, 6)
-        self.mirror(self.west, self.east, "--copy-back")
+        self.mirror(self.west, self.east, "--copy-back", "--save", self.workspace.file("saved.jsonl"))
         self.assert_unknown(self.west, unmirrored)
         self.assertEqual(self.increment(self.west, "hits"), 2)
 

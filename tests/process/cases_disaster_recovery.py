@@ -34,6 +34,11 @@ def stop_id(message):
     return re.search(r"--accept-loss (\w+)", message)[1]
 
 
+def kinds_in(message):
+    """Returns the count and the example of each kind of difference in the message of a stop."""
+    return {kind: (int(count), key) for count, kind, key in re.findall(r"(\d+) ([a-z-]+) \(such as ([^)]+)", message)}
+
+
 class Application:
     """A background client that writes new keys to the node in `daemon`, and records when each write was acknowledged."""
 
@@ -70,7 +75,9 @@ class FailoverAndFailback(unittest.TestCase):
         """Returns a command from the manual, with its example addresses replaced by those of this test's nodes."""
         out = list(command)
         for at, option in enumerate(command):
-            if option in ("-e", "--into", "--admin"):
+            if option.endswith(".plan"):
+                out[at] = self.workspace.file(option)
+            if option in ("-e", "--into", "--copy", "--admin"):
                 site = self.sites[command[at + 1][:2]]
                 out[at + 1] = ",".join(one.admin_endpoint if option == "--admin" else one.endpoint for one in site)
             if option == "--into":
@@ -78,7 +85,7 @@ class FailoverAndFailback(unittest.TestCase):
         return [*out, *more]
 
     def test_no_write_before_the_reported_recovery_point_is_lost(self):
-        workspace = self.enterContext(Workspace())
+        workspace = self.workspace = self.enterContext(Workspace())
         db = workspace.daemon("db", cluster__name="db").start()
         dr = Cluster(workspace, 3, partitioner__equal_partitions__partitions=16, **QUICK).start()
         self.sites = {"db": [db], "dr": dr.daemons}
@@ -107,7 +114,7 @@ class FailoverAndFailback(unittest.TestCase):
         db.kill()
         recovery_point = max(report["recovery_point_us"] or 0 for one in (mirror, standby) for report in one.documents()) / 1e6
         began = time.time()
-        promoted = json.loads(ok(shell, *self.words(*commands_under("Fail over"), "--json")))
+        promoted = json.loads(ok(shell, *self.words(*commands_under("The site is lost"), "--json")))
         copied = set(exported(at_dr, "orders"))
         self.assertGreaterEqual(len(application.before(recovery_point)), 10)
         self.assertLessEqual(application.before(max(recovery_point, began - promoted["lag_ms"] / 1000)), copied)
@@ -123,12 +130,12 @@ class FailoverAndFailback(unittest.TestCase):
             self.assertIn("promoted", message)
 
         shell = cli_of(db)
-        demote, backward = commands_under("Fail back")
+        demote, plan, rescue, backward = commands_under("The site has come back")
         ok(shell, *self.words(demote))
         stopped = shell(*self.words(backward))
         self.assertEqual(stopped.returncode, 6, stopped.stderr)
-        rescue = shell(*self.words(backward, "--copy-back"))
-        self.assertEqual(rescue.returncode, 0, rescue.stderr)
+        ok(shell, *self.words(plan))
+        ok(shell, *self.words(rescue))
         mirror = Background(self, shell, *self.words(backward, *REPORTS))
         mirror.wait_report("the reverse mirror", is_following)
         mirror.stop()
@@ -154,6 +161,8 @@ class TwoSites(unittest.TestCase):
         self.source, self.target = cli_of(self.east), cli_of(self.west)
 
     def mirror(self, table, *more, code=0):
+        if {"--copy-back", "--accept-loss"} & set(more):
+            more += ("--save", self.workspace.file("saved.jsonl"))
         done = self.source("follow", table, *into(self.west), "--until-caught-up", *more)
         self.assertEqual(done.returncode, code, done.stderr)
         return (done.stdout + done.stderr).decode()
@@ -161,6 +170,23 @@ class TwoSites(unittest.TestCase):
     def run_all(self, cli, table, *lines):
         for line in lines:
             ok(cli, *line.split(), "-t", table)
+
+    def values(self, cli, table):
+        return {key: line["value"] for key, line in exported(cli, table).items()}
+
+    def saved(self, name="saved.jsonl"):
+        """Imports a file of saved values into a new table, and returns them."""
+        table = "saved-%d" % time.monotonic_ns()
+        ok(self.source, "import", self.workspace.file(name), "-t", table, "--create-table")
+        return self.values(self.source, table)
+
+    def reverse(self):
+        self.east, self.west, self.source, self.target = self.west, self.east, self.target, self.source
+
+    def fail_over(self, table):
+        ok(self.target, "table", "promote", table)
+        ok(self.source, "table", "demote", table)
+        self.reverse()
 
 
 class ChainedMirrors(TwoSites):
@@ -201,14 +227,6 @@ class ChainedMirrors(TwoSites):
 
 
 class Failback(TwoSites):
-    def reverse(self):
-        self.east, self.west, self.source, self.target = self.west, self.east, self.target, self.source
-
-    def fail_over(self, table):
-        ok(self.target, "table", "promote", table)
-        ok(self.source, "table", "demote", table)
-        self.reverse()
-
     def test_failback_does_not_overwrite_writes_that_never_reached_the_mirror(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
@@ -220,12 +238,15 @@ class Failback(TwoSites):
         self.fail_over("t")
         self.run_all(self.source, "t", "put both 3", "put copied 3", "remove ended")
         stopped = self.mirror("t", code=6)
-        self.assertEqual(re.findall(r"(\d+) \(such as (\w+)", stopped), [("1", key) for key in ("paid", "gone", "again", "both", "ended")])
+        self.assertEqual({kind: count for kind, (count, _) in kinds_in(stopped).items()},
+                         {"changed": 1, "removed": 1, "lost-write": 2, "lost-removal": 1, "conflict": 1})
+        self.assertIn("different\tboth\tconflict\n", self.mirror("t", "--compare", code=6))
         remaining = self.mirror("t", "--copy-back", code=6)
         self.assertEqual(ok(self.target, "get", "both", "-t", "t"), "2")
         self.mirror("t", "--accept-loss", stop_id(remaining))
         self.assertEqual({key: ok(self.target, "get", key, "-t", "t") for key in exported(self.target, "t")},
                          {"again": "2", "both": "3", "copied": "3", "paid": "2"})
+        self.assertEqual(self.saved(), {"paid": "1", "gone": "1", "both": "2", "copied": "1", "ended": "1"})
 
     def test_a_forced_failback_keeps_the_unmirrored_writes_of_a_source_that_was_never_demoted(self):
         self.start()
@@ -237,7 +258,7 @@ class Failback(TwoSites):
         self.reverse()
         for _ in range(2):
             stopped = self.mirror("t", "--force", code=6)
-            self.assertEqual(re.findall(r"(\d+) \(such as (\w+)", stopped), [("1", key) for key in ("new", "paid", "gone")])
+            self.assertRegex(stopped, r"are 2 lost-write \(such as \w+\) and 1 lost-removal \(such as gone\)")
         self.mirror("t", "--copy-back")
         for cli in (self.source, self.target):
             self.assertEqual({key: line["value"] for key, line in exported(cli, "t").items()}, {"new": "2", "paid": "2"})
@@ -300,8 +321,9 @@ class LostData(TwoSites):
         for table in before:
             with self.subTest(table):
                 kept = exported(self.target, table)
-                self.assertRegex(self.mirror(table, "--force", code=6), r"no trace of 1 \(such as new\) and has an older value for 1")
-                self.assertRegex(self.mirror(table, "--compare", code=6), "different\told\nonly_at_target\tnew\n")
+                self.assertEqual(kinds_in(self.mirror(table, "--force", code=6)), {"lost-write": (1, "old"), "missing": (1, "new")})
+                self.assertLessEqual({"different\told\tlost-write", "only_at_target\tnew\tmissing"},
+                                     set(self.mirror(table, "--compare", code=6).splitlines()))
                 self.assertIn("copied 2 keys back", self.mirror(table, "--copy-back"))
                 self.assertEqual((exported(self.source, table), exported(self.target, table)), (kept, kept))
                 self.mirror(table)
@@ -326,6 +348,7 @@ class LostData(TwoSites):
         self.assertEqual(values(self.source), [["a", "b"], ["a", "c", "z"], ["a"], {"counters": {"n": 51}}, {"counters": {"n": 1}, "sets": {"s": ["c"]}}])
         self.assertIn("copied 3 keys back", self.mirror("t", "--copy-back"))
         merged = [["a", "b"], ["a", "b", "c", "z"], ["a", "b", "z"], {"counters": {"n": 51}}, {"counters": {"m": 7, "n": 1}, "sets": {"s": ["c"]}}]
+        self.mirror("t")
         self.assertEqual((values(self.source), values(self.target)), (merged, merged))
 
     def test_copying_back_does_not_replace_a_concurrent_write(self):
@@ -378,7 +401,7 @@ class LostData(TwoSites):
                 self.mirror("t")
             told = stop_id(self.mirror("t", code=6))
         again = self.mirror("t", "--accept-loss", told, code=6)
-        self.assertRegex(again, "More is at stake .* no trace of 2")
+        self.assertRegex(again, "More is at stake .* 2 missing")
         self.mirror("t", "--accept-loss", stop_id(again))
 
     def test_the_mirror_stops_if_a_rollback_of_the_source_undoes_a_removal_or_revives_a_tombstone(self):
@@ -398,7 +421,7 @@ class LostData(TwoSites):
         for table in ("revived", *resolvers):
             with self.subTest(table):
                 kept = exported(self.target, table)
-                self.assertRegex(self.mirror(table, code=6), "gone back in time.* has removed 1" if kept else "lacks the removal of 1")
+                self.assertEqual(kinds_in(self.mirror(table, code=6)), {"lost-write" if kept else "lost-removal": (1, "a")})
                 self.mirror(table, "--copy-back")
                 self.assertEqual((exported(self.source, table), exported(self.target, table)), (kept, kept))
 
@@ -420,7 +443,7 @@ class LostData(TwoSites):
         target = cli_of(self.west.start())
         mirror.wait_for("the write again", lambda: exported(target, "t"))
 
-    def test_a_snapshot_does_not_remove_a_large_fraction_of_the_keys_without_confirmation(self):
+    def test_a_snapshot_copies_any_number_of_removals_whose_tombstones_the_source_has(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
         fill(self.source, "t", ["%s-%d" % (kind, number) for kind in ("gone", "kept") for number in range(20)])
@@ -428,9 +451,8 @@ class LostData(TwoSites):
         ok(self.source, "table", "alter", "t", "--changes", "0")
         ok(self.source, "remove", "gone", "--prefix", "--yes", "-t", "t")
         ok(self.source, "table", "alter", "t", "--changes", "1h")
-        self.assertIn("Of 40 keys at the target, the source has removed 20", self.mirror("t", code=6))
-        self.assertIn("copied 20 keys back", self.mirror("t", "--copy-back"))
-        self.assertEqual((len(exported(self.source, "t")), len(exported(self.target, "t"))), (40, 40))
+        self.assertIn("20 removed", self.mirror("t"))
+        self.assertEqual((len(exported(self.source, "t")), len(exported(self.target, "t"))), (20, 20))
 
     def test_a_source_without_a_durable_engine_does_not_empty_the_target(self):
         self.start(storage_engine__use="memory")
@@ -439,7 +461,7 @@ class LostData(TwoSites):
         self.mirror("t")
         self.east.terminate()
         self.source = cli_of(self.east.start())
-        self.assertIn("no trace of 1", self.mirror("t", code=6))
+        self.assertIn("1 missing", self.mirror("t", code=6))
         ok(self.target, "table", "promote", "t")
         self.assertIn(b"cannot be the target of a mirror", self.target("follow", "t", *into(self.east)).stderr)
 

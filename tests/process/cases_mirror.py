@@ -100,7 +100,8 @@ class TwoClusters(unittest.TestCase):
         for line in ("put 1/kept wrong", "remove 2/kept", "put extra x"):
             ok(self.target, *line.split(), "-t", "parts")
         # To the mirror, these changes to the target look as if the source had lost data, so it refuses to go on without --accept-loss.
-        checked = self.mirror("parts", "--accept-loss", self.refusal("parts", "--check").split("--accept-loss ")[1].split()[0])
+        checked = self.mirror("parts", "--accept-loss", self.refusal("parts", "--check").split("--accept-loss ")[1].split()[0],
+                              "--save", self.workspace.file("parts.jsonl"))
         self.assertEqual((checked["written"], checked["removed"]), (2, 1))
         self.assert_equal_tables("parts")
 
@@ -228,7 +229,7 @@ class TwoClusters(unittest.TestCase):
         self.assertIn("ashlar table demote role", self.refusal("role", "--force"))
         ok(self.target, "put", "new", "1", "-t", "role")
         ok(self.target, "table", "demote", "role")
-        self.assertIn("no trace of 1", self.refusal("role", "--force"))
+        self.assertIn("1 lost-write", self.refusal("role", "--force"))
 
     def test_a_standby_mirror_process_takes_over_when_the_active_process_is_paused(self):
         self.create("standby")

@@ -5,14 +5,10 @@
 #include <optional>
 
 #include "ashlar_constants.h"
-#include "kit/context.h"
+#include "connection/context.h"
 
 namespace ashlar::cli::backup {
 namespace {
-
-/// The largest causal context that a read returns for a key that was never written. A longer context for a key without
-/// a value means that the key has a tombstone. See "Context" in docs/internals/disk.md.
-constexpr std::size_t empty_context_max = 36;
 
 std::vector<std::string> sorted_values(const import::Record& record) {
     std::vector<std::string> out;
@@ -22,7 +18,7 @@ std::vector<std::string> sorted_values(const import::Record& record) {
 }
 
 Held held(const import::Record& record, const thrift::MultiGetItem& item) {
-    if (item.values.empty()) return item.context.size() > empty_context_max ? Held::removed : Held::nothing;
+    if (item.values.empty()) return shows_history(item.context) ? Held::removed : Held::nothing;
     std::vector<std::string> there;
     for (const thrift::VersionValue& value : item.values) there.push_back(value.value);
     std::ranges::sort(there);
@@ -35,7 +31,7 @@ Held held(const import::Record& record, const thrift::MultiGetItem& item) {
 Seen seen_of(const import::Record& record, const thrift::MultiGetItem& item) {
     Seen out;
     out.held = held(record, item);
-    if (item.values.empty()) return out;
+    if (item.values.empty()) return {out.held, false, 0, item.removed_us, item.context};
     std::int64_t newest_us = 0;
     for (const import::Value& value : record.values) newest_us = std::max(newest_us, value.written_us.value_or(0));
     for (const thrift::VersionValue& value : item.values) out.written_us = std::max(out.written_us, value.written_us);
@@ -48,28 +44,16 @@ Seen seen_of(const import::Record& record, const thrift::MultiGetItem& item) {
     return out;
 }
 
-/// Decodes the vector clock inside the opaque context that a client receives (see "Context" in docs/internals/disk.md).
-/// Returns nothing for a last-write-wins table, where timestamps decide conflicts instead.
-std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
-    constexpr std::size_t checksum_bytes = 8;
-    const int form = bytes.empty() ? 0 : bytes.front();
-    const std::size_t head_bytes = form == 1 ? 9 : form == 3 ? 17 : bytes.size();
-    if (bytes.size() < head_bytes + checksum_bytes) return std::nullopt;
-    bytes.remove_prefix(head_bytes);
-    return kit::CausalContext::parse(bytes.substr(0, bytes.size() - checksum_bytes));
-}
-
 /// Whether another client wrote or removed the key during the restore. `own` holds the causal contexts that the
 /// restore's own writes returned, and `read` is the context that was read back. If `read` mentions a coordinator that
 /// occurs in none of the `own` contexts, somebody else has written.
 bool is_touched(const std::vector<std::string>& own, const std::string& read) {
     std::vector<Actor> actors;
     for (const std::string& context : own)
-        if (const auto causal = causal_of(context))
-            for (const auto& seen : causal->seen()) actors.push_back(seen.actor);
-    const auto found = causal_of(read);
-    return !actors.empty() && found && std::ranges::any_of(found->seen(), [&](const auto& seen) {
-        return std::ranges::find(actors, seen.actor) == actors.end();
+        if (const auto opened = opened_context(context); opened && opened->stamp_us == 0)
+            for (const Dot& dot : opened->last_dots()) actors.push_back(dot.actor);
+    return !actors.empty() && std::ranges::any_of(last_dots_in(read), [&](const Dot& dot) {
+        return std::ranges::find(actors, dot.actor) == actors.end();
     });
 }
 
@@ -83,8 +67,10 @@ Result<std::vector<Seen>> Comparison::of(const import::Batch& written, Until unt
 }
 
 Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<import::Record>& records,
-                             std::vector<std::size_t>& open, std::vector<Seen>& out) {
+                             std::vector<std::size_t>& open, std::vector<Seen>& out, bool dates_removals) {
     thrift::MultiGetRequest request;
+    request.__isset.options = dates_removals;
+    request.options.__set_follower(true);
     request.__set_table(habits.table);
     for (std::size_t index : open) request.keys.push_back(records[index].key);
     auto answer = session_.data.ask(Repeat::never, &thrift::AshlarClient::multi_get, request);
@@ -112,13 +98,13 @@ Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<imp
 }
 
 Result<std::vector<Seen>> Comparison::of(const import::Habits& habits, const std::vector<import::Record>& records,
-                                         Until until) {
+                                         Until until, bool dates_removals) {
     std::vector<Seen> out(records.size());
     std::vector<std::size_t> open(records.size());
     std::iota(open.begin(), open.end(), std::size_t{0});
     Backoff backoff = interruptible_backoff();
     while (!open.empty()) {
-        auto done = ask(habits, records, open, out);
+        auto done = ask(habits, records, open, out, dates_removals);
         if (!done) {
             const Failure& why = done.failure();
             const bool passes = is_transient(why.error_code) || why.fails_over;

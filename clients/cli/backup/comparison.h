@@ -25,7 +25,8 @@ struct Seen {
     /// an earlier expiry time.
     bool is_older = false;
     std::int64_t written_us = 0;  ///< The write time of the key's newest value.
-    std::string context;          ///< The causal context, which is set only if `is_older` is true.
+    std::int64_t removed_us = 0;  ///< The time of the key's tombstone, if it was asked for.
+    std::string context;  ///< The causal context, which is set only if `is_older` is true or the key has no value.
 };
 
 class Comparison {
@@ -36,14 +37,15 @@ public:
     /// some seconds, because the answering replica may not have received a write yet.
     enum class Until { once, there, same };
     /// Reads the key of each record from the cluster, and returns one result for each record.
-    Result<std::vector<Seen>> of(const import::Habits& habits, const std::vector<import::Record>& records, Until until);
+    Result<std::vector<Seen>> of(const import::Habits& habits, const std::vector<import::Record>& records, Until until,
+                                 bool dates_removals = false);
     /// Reads back a batch that has just been written, and compares it. Without --overwrite, this also detects keys that
     /// another client removed concurrently, by comparing the causal contexts of the writes with those of the reads.
     Result<std::vector<Seen>> of(const import::Batch& written, Until until);
 
 private:
     Result<Done> ask(const import::Habits& habits, const std::vector<import::Record>& records,
-                     std::vector<std::size_t>& open, std::vector<Seen>& out);
+                     std::vector<std::size_t>& open, std::vector<Seen>& out, bool dates_removals);
 
     Session& session_;
     const import::Batch* written_ = nullptr;

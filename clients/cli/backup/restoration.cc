@@ -2,18 +2,16 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
-#include <filesystem>
-
-#include <unistd.h>
 
 #include "backup/kept_rights.h"
 #include "backup/room.h"
 #include "common/daemon_program.h"
 #include "common/signals.h"
+#include "common/writable_directory.h"
 #include "kit/bytes.h"
 #include "kit/hash.h"
+#include "kit/quantity.h"
 #include "kit/text.h"
 #include "output/byte_text.h"
 
@@ -41,20 +39,16 @@ Position unpacked(const std::string& bytes) {
     return out;
 }
 
-/// Returns the directory for the progress file: the backup's directory if it is writable, and otherwise the user's
-/// state directory.
-std::string note_directory(const std::string& backup) {
-    if (!backup.empty() && ::access(backup.c_str(), W_OK | X_OK) == 0) return backup;
-    const char* state = std::getenv("XDG_STATE_HOME");
-    const char* home = std::getenv("HOME");
-    std::string out = state != nullptr && *state == '/' ? state
-                      : home != nullptr                 ? std::string(home) + "/.local/state"
-                                                        : "";
-    if (out.empty()) return backup.empty() ? "." : backup;
-    out += "/ashlar";
-    std::error_code unknown;  // Opening the progress file reports any problem later.
-    std::filesystem::create_directories(out, unknown);
-    return out;
+/// Returns for how long the nodes keep a tombstone at least. If they do not say, this returns the default.
+std::int64_t tombstone_grace_us(Session& session) {
+    std::int64_t grace_s = 600, longest_request_s = 0;
+    const auto config = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::config);
+    for (const thrift::ConfigEntry& entry : config ? config->entries : std::vector<thrift::ConfigEntry>()) {
+        const auto ms = kit::read_quantity(entry.text, kit::time_units, 1000);
+        if (ms && entry.name == "limits.tombstone_grace") grace_s = *ms / 1000;
+        if (ms && entry.name == "limits.request_timeout_max") longest_request_s = *ms / 1000;
+    }
+    return std::max(grace_s, longest_request_s + 60) * 1'000'000;
 }
 
 }  // namespace
@@ -101,6 +95,7 @@ Result<Done> Restoration::prepare(const kit::Names& revoked) {
     if (std::size_t most = tables_.front()->target().batch_max(); most > 0) batch_max_ = std::min(batch_max_, most);
     if (auto done = load_progress(); !done) return done;
     if (auto done = check_existing_entries(); !done) return done;
+    if (wanted_.keep_existing) forgotten_until_us_ = import::now_us() - tombstone_grace_us(session_);
     if (auto done = plan(revoked); !done) return done;
     if (!after_ && !wanted_.dry_run)
         if (auto room = check_room(session_, manifest_, tables_); !room) return room;
@@ -180,7 +175,7 @@ std::string Restoration::note_path() const {
     const import::Place& place = tables_.front()->target().place();
     std::string what = place.cluster_id.empty() ? place.cluster : place.cluster_id;
     for (const auto& table : tables_) what += " " + std::to_string(table->from.id) + ">" + table->name;
-    return note_directory(place_) + "/" + manifest_.id + "-" + kit::hex16(kit::hash64(what)) + ".restore";
+    return writable_directory(place_) + "/" + manifest_.id + "-" + kit::hex16(kit::hash64(what)) + ".restore";
 }
 
 Result<Done> Restoration::load_progress() {
@@ -311,7 +306,8 @@ Result<Done> Restoration::send(RestoredTable& table, std::vector<import::Record>
 /// Compares the records with the table and updates the counts. Without --overwrite, leaves in `records` only those that
 /// must be written.
 Result<Done> Restoration::compare_with_table(RestoredTable& table, std::vector<import::Record>& records) {
-    auto found = read_back_.comparison().of(table.habits, records, Comparison::Until::once);
+    auto found = read_back_.comparison().of(table.habits, records, Comparison::Until::once,
+                                            wanted_.keep_existing && !table.is_serial);
     if (!found) return found.failure();
     const bool fills = table.habits.fills_gaps;
     std::vector<import::Record> gaps;
@@ -326,6 +322,15 @@ Result<Done> Restoration::compare_with_table(RestoredTable& table, std::vector<i
             if (changes_.is_open() && other)
                 changes_ << "replaced " << table.name << " " << session_.shown(records[i].key) << "\n";
             records[i].replaces = std::move(seen.context);
+            gaps.push_back(std::move(records[i]));
+            continue;
+        }
+        // A tombstone that could have been purged counts as purged, so that the result does not depend on compactions.
+        if (seen.removed_us != 0 && seen.removed_us < forgotten_until_us_) {
+            if (changes_.is_open())
+                changes_ << "returned " << table.name << " " << session_.shown(records[i].key) << "\n";
+            records[i].replaces = std::move(seen.context);
+            for (import::Value& value : records[i].values) value.written_us = seen.removed_us + 1;
             gaps.push_back(std::move(records[i]));
             continue;
         }

@@ -111,6 +111,7 @@ private:
     using Clock = std::chrono::steady_clock;
     Progress progress_{session_.out};
     Clock::time_point noted_ = Clock::now();
+    std::int64_t forgotten_until_us_ = 0;  ///< With --keep-existing, keys that were removed before this time return.
 };
 
 }  // namespace ashlar::cli::backup

@@ -89,7 +89,8 @@ std::string all_found(const Restoration& run, bool whole) {
                " that had a different value or had been removed in this cluster. These were left unchanged, although "
                "the backup's value may be newer (use --overwrite to replace them).";
     return all + ", except for " + grouped(run.left_alone()) +
-           " that other clients wrote or removed later. These were left unchanged (use --overwrite to replace them).";
+           " that other clients wrote or removed later. These were left unchanged (use --overwrite to replace them "
+           "all, or restore --into a new table and choose with ashlar reconcile).";
 }
 
 /// After a failure, prints how much was restored and how to resume.
@@ -285,7 +286,7 @@ void add_backup_restore(Verb& ashlar) {
     verb.option("--into", &asked.into, "Restore the table under this name");
     verb.option("--overwrite", &asked.overwrite, "Replace existing values, even if they are newer than the backup");
     verb.option("--keep-existing", &asked.keep_existing,
-                "Write only missing keys, even into tables that have been in use since the backup")
+                "Write only missing keys, including those removed more than limits.tombstone_grace ago")
         .excludes("--overwrite");
     verb.option(
         "--rights", &asked.rights,

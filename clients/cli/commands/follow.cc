@@ -116,6 +116,8 @@ std::optional<Failure> finish_interval(const std::string& name, const std::strin
 
 std::optional<Failure> finish_target(const TypedTarget& typed, const Common& common, follow::Options& out) {
     const int tasks = out.check + out.compare + out.copy_back + !out.accept_loss.empty();
+    if (!out.save_file.empty() && !out.copy_back && out.accept_loss.empty())
+        return misused("--save requires --copy-back or --accept-loss");
     if (typed.clients.empty()) {
         const std::string others = out.into_table + typed.admin + typed.tls_dir + typed.lease + typed.report_every;
         if (others.empty() && !typed.is_plaintext && tasks == 0 && !out.force) return std::nullopt;
@@ -129,21 +131,14 @@ std::optional<Failure> finish_target(const TypedTarget& typed, const Common& com
     if (auto bad = finish_interval("--report-every", typed.report_every, 100, out.report_every_ms)) return bad;
     if (out.into_table.empty()) out.into_table = out.table;
 
-    const auto clients = parse_endpoints(typed.clients, 7311);
-    if (!clients) return misused(clients.error().detail);
-    Route& route = out.into.clients = {*clients, "--into", common.clients.timeout_ms};
-    if (!typed.tls_dir.empty()) {
-        const auto keys = TlsKeys::read(typed.tls_dir, "--into-tls-dir");
-        if (!keys) return misused(keys.error().detail);
-        route.keys = *keys;
-    } else if (!typed.is_plaintext) {
-        route.keys = common.clients.keys;
-    }
+    const auto clients = follow::second_route(common, "--into", typed.clients, typed.tls_dir, typed.is_plaintext);
+    if (!clients) return clients.failure();
+    const Route& route = out.into.clients = *clients;
     Route& admin = out.into.admin = {{}, "--into-admin", std::max(route.timeout_ms, agreement_ms), false, route.keys};
     if (typed.admin.empty()) {
         // Without --into-admin, guess the admin port 7312 only for nodes that use the default client port 7311. A node
         // on another client port may share its machine with a different node, to which port 7312 belongs.
-        for (const Endpoint& node : *clients)
+        for (const Endpoint& node : route.endpoints)
             if (node.port == 7311) admin.endpoints.push_back({node.host, 7312});
         return std::nullopt;
     }
@@ -165,11 +160,13 @@ void add_mirror_options(Verb& verb, follow::Options& asked) {
         .excludes("--into-tls-dir");
     verb.option("--check", &asked.check, "Compare all keys of the mirror, repair the differences, and exit");
     verb.option("--compare", &asked.compare, "List the keys that differ between the two tables, and change nothing");
-    verb.option("--copy-back", &asked.copy_back,
-                "Copy the keys that the source has lost back from the target, and exit");
+    verb.option("--copy-back", &asked.copy_back, "Give the source the writes and removals that it has lost, and exit");
     verb.option("--accept-loss", &asked.accept_loss,
                 "End the stop with this ID by making the target equal to the source, and exit")
         .called("ID");
+    verb.option("--save", &asked.save_file, "File for the values that are replaced (default: a new file here)")
+        .called("FILE")
+        .offers(Offers::files);
     verb.option("--force", &asked.force, "Start a mirror into a table that has keys, and replace or remove them");
     verb.option("--lease", &typed.lease, "Time after which a standby takes over from a silent mirror (default: 10s)")
         .called("TIME");

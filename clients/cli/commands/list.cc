@@ -12,7 +12,7 @@ AddVerbs add_get, add_put, add_exists, add_scan, add_import, add_export, add_key
     add_cluster, add_rights, add_cluster_autoscale, add_cluster_simulate, add_plugin, add_config, add_doctor,
     add_playground, add_backup_create, add_backup, add_backup_verify, add_backup_get, add_backup_prune,
     add_backup_restore, add_keys, add_keys_renew, add_keys_revoke, add_keys_status, add_bench, add_console, add_machine,
-    add_restarts, add_slow, add_watch, add_follow, add_table_role, add_token, add_pod;
+    add_restarts, add_slow, add_watch, add_follow, add_table_role, add_token, add_pod, add_reconcile;
 
 namespace {
 
@@ -25,7 +25,7 @@ void group_commands(Verb& ashlar) {
         }
     };
     group("Data commands", {"get", "put", "update", "remove", "exists", "scan", "watch", "settle"});
-    group("Table and backup commands", {"table", "import", "export", "follow", "backup"});
+    group("Table and backup commands", {"table", "import", "export", "follow", "backup", "reconcile"});
     group("Cluster commands", {"status", "cluster", "node", "ring", "console"});
     group("Repair and diagnostic commands", {"slow", "repair", "verify", "scrub", "job", "key", "doctor"});
     group("Security commands", {"cert", "token", "acl"});
@@ -55,6 +55,14 @@ void add_data_examples(Verb& ashlar) {
     ashlar.verb("follow").examples = {
         "ashlar follow carts --position carts.position", "ashlar follow carts --position carts-3.position --share 3/8",
         "ashlar follow carts --into dr1,dr2,dr3", "ashlar follow carts --into dr1,dr2,dr3 --compare"};
+
+    Verb& reconcile = ashlar.verb("reconcile");
+    reconcile.examples = {"ashlar reconcile plan carts --copy dr1 -o carts.plan", "ashlar reconcile list carts.plan",
+                          "ashlar reconcile apply carts.plan --take lost-write,lost-removal"};
+    reconcile.verb("plan").examples = {"ashlar reconcile plan carts --copy dr1 -o carts.plan",
+                                       "ashlar reconcile plan carts --copy-table carts-old --prefix ann/ -o ann.plan"};
+    reconcile.verb("list").examples = {"ashlar reconcile list carts.plan --kind conflict"};
+    reconcile.verb("apply").examples = {"ashlar reconcile apply carts.plan --take removed"};
 
     Verb& table = ashlar.verb("table");
     table.examples = {"ashlar table create sessions --ttl 30m", "ashlar table list"};
@@ -124,6 +132,7 @@ void add_verbs(Verb& ashlar) {
                           add_export,
                           add_watch,
                           add_follow,
+                          add_reconcile,
                           add_key,
                           add_status,
                           add_table,

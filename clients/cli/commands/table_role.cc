@@ -142,6 +142,13 @@ Exit run(const TablePromotion& wanted, Session& session) {
             session.out.remark(
                 "warning: the source was itself a mirror's target, so the writes within that mirror's lag are "
                 "missing too");
+        for (const mirror::Record& record : seen->records) {
+            if (record.progress.other_settings.empty()) continue;
+            document["other_settings"] = record.progress.other_settings;
+            session.out.remark("warning: when the mirror last looked, the table had other settings than its source: " +
+                               escape(record.progress.other_settings) + ". Change them with ashlar table alter");
+            break;
+        }
         leave_note(session, *seen);
         outwait_older_mirrors(session, seen->records);
         // The promotion has invalidated the mirror records, so a failure to remove one is harmless.

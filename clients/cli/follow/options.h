@@ -22,8 +22,14 @@ struct Options {
     bool compare = false;
     bool copy_back = false;
     std::string accept_loss;  ///< The ID that the mirror printed when it stopped, or empty.
+    std::string save_file;    ///< Receives the values that --copy-back or --accept-loss replaces. Empty for a default.
     std::int64_t lease_ms = 10'000;
     std::int64_t report_every_ms = 10'000;
 };
+
+/// Returns the route to the client port of a second cluster. `flag`, such as "--into", is the option that gave the
+/// addresses. The route uses the certificates of the first cluster, unless `tls_dir` or `is_plaintext` is given.
+Result<Route> second_route(const Common& common, const std::string& flag, const std::string& addresses,
+                           const std::string& tls_dir, bool is_plaintext);
 
 }  // namespace ashlar::cli::follow

@@ -9,13 +9,6 @@
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {
-namespace {
-
-/// The TTL of the placeholder value that is written only to be removed again (see At::leave). The TTL makes the
-/// placeholder disappear even if the import is interrupted in between.
-constexpr std::int64_t left_ttl_s = 60;
-
-}  // namespace
 
 Result<bool> Restorer::table_merges() {
     if (merges_) return *merges_;
@@ -38,14 +31,15 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
     std::set<std::string> kinds;
     for (const Value& value : record.values) {
         if (value.kind.empty()) {
-            course.writes.push_back({value.bytes, habits_.expiry_of(value), false, value.written_us});
+            course.writes.push_back({KeyStep::Kind::put, value.bytes, habits_.expiry_of(value), value.written_us});
             continue;
         }
         auto merges = table_merges();
         if (!merges) return merges.failure();
         if (!*merges) {
             ++kept_as_text_;
-            course.writes.push_back({value.bytes, {habits_.ttl_s.value_or(0), {}}, false, value.written_us});
+            course.writes.push_back(
+                {KeyStep::Kind::put, value.bytes, {habits_.ttl_s.value_or(0), {}}, value.written_us});
             continue;
         }
         kinds.insert(value.kind);
@@ -57,14 +51,16 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
             return false;
         }
         for (std::string& bytes : *operations)
-            course.writes.push_back({std::move(bytes), {0, {}}, true, value.written_us});
+            course.writes.push_back({KeyStep::Kind::operation, std::move(bytes), {0, {}}, value.written_us});
     }
     // Send CRDT operations before plain values, because a key that holds a plain value rejects operations.
-    std::stable_sort(course.writes.begin(), course.writes.end(), [](const Write& a, const Write& b) {
-        return a.operation != b.operation ? a.operation : a.written_us < b.written_us;
+    std::stable_sort(course.writes.begin(), course.writes.end(), [](const KeyStep& a, const KeyStep& b) {
+        return a.kind != b.kind ? a.kind == KeyStep::Kind::operation : a.written_us < b.written_us;
     });
     course.apart = kinds.size() > 1;
-    if (habits_.fills_gaps) course.at = course.apart ? At::leave : At::write;
+    for (KeyStep& write : course.writes)
+        if (course.apart || !(habits_.fills_gaps || habits_.keeps_times)) write.written_us.reset();
+    if (habits_.fills_gaps && !course.apart) course.at = At::write;
     course.replaces = !record.replaces.empty();
     course.context = record.replaces;
     // A CRDT operation would be merged into the existing value instead of replacing it, so remove that value first.
@@ -72,83 +68,24 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
     return true;
 }
 
-void Restorer::send(thrift::AshlarClient& client, const std::string& key, const Course& course) const {
-    const Write left{"", {left_ttl_s, {}}, false};
+KeyRequest Restorer::next_request(const std::string& key, const Course& course) const {
+    static const KeyStep read{KeyStep::Kind::read}, remove{KeyStep::Kind::remove};
     thrift::RequestOptions options = habits_.options;
     if (course.at == At::look) {
         if (options.consistency.level == thrift::g_ashlar_constants.LEVEL_ANY) options.__isset.consistency = false;
-        thrift::GetRequest request;
-        request.__set_table(habits_.table);
-        request.__set_key(key);
-        request.__set_options(options);
-        return client.send_get(request);
+        return {key, read, "", options};
     }
     set_copy_id(options, course.attempt.request_id);
     if (course.attempt.is_repeated) options.__set_repeated(true);
-    if (course.at == At::clear) {
-        thrift::RemoveRequest request;
-        request.__set_table(habits_.table);
-        request.__set_key(key);
-        if (!course.context.empty()) request.__set_context(course.context);
-        request.__set_options(options);
-        return client.send_remove(request);
-    }
-    const Write& write = course.at == At::leave ? left : course.writes[course.written];
-    thrift::PutRequest request;
-    request.__set_table(habits_.table);
-    request.__set_key(key);
-    request.__set_value(write.bytes);
-    request.__set_options(options);
-    write.expiry.set(request);
-    if ((habits_.fills_gaps || habits_.keeps_times) && write.written_us && !course.apart)
-        request.__set_written_us(*write.written_us);
-    if (write.operation) request.__set_operation(true);
+    if (course.at == At::clear) return {key, remove, course.context, options};
     // Send every value of the record with the same causal context, so that the values become siblings. Sending no
     // context would do that too, but some tables reject puts without a context.
-    if ((!write.operation || course.apart || course.replaces) && !course.context.empty())
-        request.__set_context(course.context);
-    client.send_put(request);
+    const KeyStep& write = course.writes[course.written];
+    const bool has_context = write.kind != KeyStep::Kind::operation || course.apart || course.replaces;
+    return {key, write, has_context ? course.context : "", options};
 }
 
-Restorer::Reply Restorer::receive(thrift::AshlarClient& client, At at) {
-    Reply out;
-    try {
-        if (at == At::look) {
-            thrift::GetResponse answer;
-            client.recv_get(answer);
-            out.context = answer.context;
-            out.found = !answer.values.empty();
-        } else if (at == At::clear) {
-            thrift::RemoveResponse answer;
-            client.recv_remove(answer);
-            out.context = answer.context;
-        } else {
-            thrift::PutResponse answer;
-            client.recv_put(answer);
-            out.context = answer.context;
-        }
-    } catch (const thrift::StoreError& refusal) {
-        out.refusal = refusal;
-    }
-    return out;
-}
-
-Result<std::vector<Restorer::Reply>> Restorer::ask(const Batch& batch, const std::vector<Course*>& courses) {
-    struct Replies {
-        std::int32_t status = 1;  // Connection::ask() requires this member.
-        std::vector<Reply> of;
-    };
-    auto replies = session_.data.ask(Repeat::never, [&](auto& client) {
-        for (const Course* course : courses) send(client, batch.records[course->index].key, *course);
-        Replies out;
-        for (const Course* course : courses) out.of.push_back(receive(client, course->at));
-        return out;
-    });
-    if (!replies) return replies.failure();
-    return std::move(replies->of);
-}
-
-bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
+bool Restorer::handle_reply(Batch& batch, Course& course, const KeyReply& reply) {
     const std::int32_t error_code = reply.refusal.error_code;
     const Fault fault(reply.refusal);
     course.why = reply.refusal.detail;
@@ -184,7 +121,7 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
     course.attempt = {};
     const bool there = course.at == At::look && habits_.fills_gaps && reply.found;
     if (course.at == At::write || there) {
-        if (course.at == At::write && !course.writes[course.written].operation)
+        if (course.at == At::write && course.writes[course.written].kind == KeyStep::Kind::put)
             batch.contexts[course.index].push_back(reply.context);
         if (!there && ++course.written < course.writes.size()) return true;
         course.at = At::end;
@@ -193,9 +130,7 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const Reply& reply) {
         return true;
     }
     course.context = reply.context;
-    const bool must_clear = course.at == At::leave || (course.at == At::look && (reply.found || course.apart));
-    const bool nothing_to_clear = course.at == At::look && reply.context.empty();
-    course.at = !must_clear ? At::write : nothing_to_clear ? At::leave : At::clear;
+    course.at = course.at == At::look && (reply.found || course.apart) ? At::clear : At::write;
     return true;
 }
 
@@ -205,7 +140,8 @@ void Restorer::begin_again(Course& course) const {
         // Start again from a read. Some writes may have been applied, and a repeat would increment a counter twice.
         course.at = At::look;
         course.written = 0;
-    } else if (course.at == At::write && course.writes.size() == 1 && course.writes.front().operation) {
+    } else if (course.at == At::write && course.writes.size() == 1 &&
+               course.writes.front().kind == KeyStep::Kind::operation) {
         // Read the key again instead of resending. Another node may not know the request ID, and would apply the
         // operation a second time.
         course.at = At::look;
@@ -233,7 +169,9 @@ Result<Done> Restorer::store(Batch& batch) {
         if (open.empty()) return Done{};
         // A large CRDT set takes many rounds of requests, so check for Ctrl-C in each round.
         if (interrupted() != 0) return failed("interrupted");
-        auto replies = ask(batch, open);
+        std::vector<KeyRequest> requests;
+        for (const Course* course : open) requests.push_back(next_request(batch.records[course->index].key, *course));
+        auto replies = exchange(session_, habits_.table, requests);
         if (!replies) {
             if (!replies.failure().fails_over) return replies.failure();
             for (Course* course : open) begin_again(*course);

@@ -10,8 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "connection/session.h"
-#include "import/batch.h"
+#include "import/key_requests.h"
 
 namespace ashlar::cli::import {
 
@@ -28,17 +27,9 @@ public:
     std::int64_t kept_as_text() const { return kept_as_text_; }
 
 private:
-    /// One write of a record: a plain value or a CRDT operation.
-    struct Write {
-        std::string bytes;
-        Expiry expiry;
-        bool operation = false;
-        std::optional<std::int64_t> written_us = {};
-    };
     /// The stages through which a record passes. `look` reads the key, `clear` removes it, and `write` sends the writes
-    /// one by one. `leave` writes a placeholder value before `clear`, because removing a key that never existed would
-    /// not return the causal context that the writes need.
-    enum class At { look, leave, clear, write, end };
+    /// one by one.
+    enum class At { look, clear, write, end };
     /// The identity of a record's next write.
     struct Attempt {
         std::string request_id = new_copy_id();
@@ -47,7 +38,7 @@ private:
     /// The progress of one record.
     struct Course {
         std::size_t index = 0;
-        std::vector<Write> writes;
+        std::vector<KeyStep> writes;
         std::size_t written = 0;
         At at = At::look;
         bool apart = false;     ///< The record has several kinds of CRDT, which must be written as concurrent siblings.
@@ -58,24 +49,16 @@ private:
         int restarts = 0;  ///< How often a write has needed a new ID.
         std::string why;
     };
-    struct Reply {
-        thrift::StoreError refusal;  ///< An error_code of 0 means success.
-        std::string context;
-        bool found = false;
-    };
 
     /// Whether the table is a CRDT table. If that is not known, a node is asked once.
     Result<bool> table_merges();
     /// Prepares the record's writes. Returns false and sets `why` if the record cannot be stored.
     Result<bool> plan(const Record& record, Course& course, Refusal& why);
-    /// Sends the next request of each record, pipelined, and returns the replies.
-    Result<std::vector<Reply>> ask(const Batch& batch, const std::vector<Course*>& courses);
-    void send(thrift::AshlarClient& client, const std::string& key, const Course& course) const;
-    static Reply receive(thrift::AshlarClient& client, At at);
+    KeyRequest next_request(const std::string& key, const Course& course) const;
     /// Resets a record whose last request may or may not have been applied.
     void begin_again(Course& course) const;
     /// Handles a reply. Returns whether the record made progress.
-    bool handle_reply(Batch& batch, Course& course, const Reply& reply);
+    bool handle_reply(Batch& batch, Course& course, const KeyReply& reply);
 
     Session& session_;
     const Habits& habits_;

@@ -3,38 +3,14 @@
 #include <unistd.h>
 
 #include "common/signals.h"
-#include "mirror/comparison.h"
 #include "mirror/mirror.h"
-#include "mirror/report.h"
+#include "mirror/process_host.h"
 #include "mirror/setup.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
 namespace ashlar::cli::mirror {
 namespace {
-
-class ProcessHost final : public Host {
-public:
-    /// If `report` is null, the beginning of each outage is mentioned on standard error.
-    ProcessHost(Output& out, Report* report) : out_(out), report_(report) {}
-
-    Time now() override { return client::Clock::now(); }
-    void pause(std::int64_t ms) override { pause_unless_interrupted(ms); }
-    bool is_interrupted() override { return interrupted() != 0; }
-    std::string new_request_id() override { return client::new_request_id(); }
-    void remark(const std::string& text) override { out_.remark(text); }
-    void report(const Status& status) override {
-        if (report_ != nullptr) return report_->update(status);
-        if (status.problem().empty() || now() < next_remark_) return;
-        next_remark_ = now() + std::chrono::seconds(10);
-        remark("(retrying " + escape(status.problem()) + ")");
-    }
-
-private:
-    Output& out_;
-    Report* report_;
-    Time next_remark_;
-};
 
 std::string process_name() {
     char host[256] = {};
@@ -49,70 +25,93 @@ Task task_of(const follow::Options& wanted) {
     return wanted.until_caught_up ? Task::catch_up : Task::follow;
 }
 
-constexpr std::array mismatch_names{"only_at_source", "only_at_target", "different"};
+/// Returns the `ashlar reconcile plan` command for the same two tables.
+std::string plan_command(const follow::Options& wanted, const Session& source) {
+    const auto addresses = [](const Route& route) {
+        std::string out;
+        for (const Endpoint& node : route.endpoints) out += (out.empty() ? "" : ",") + node.text();
+        return out;
+    };
+    return "ashlar reconcile plan " + quoted_word(wanted.table) + " -e " + addresses(source.data_route) + " --copy " +
+           addresses(wanted.into.clients) +
+           (wanted.into_table == wanted.table ? "" : " --copy-table " + quoted_word(wanted.into_table)) +
+           (wanted.into.clients.keys == source.data_route.keys ? ""
+            : wanted.into.clients.keys                         ? " --copy-tls-dir DIR"
+                                                               : " --copy-plaintext") +
+           " -o FILE";
+}
 
-void print_mismatch(Session& session, const std::string& key, Mismatch mismatch) {
-    const char* name = mismatch_names.at(static_cast<std::size_t>(mismatch));
-    if (!session.json) return session.out.line(name + ("\t" + session.shown(key)));
+constexpr std::array mismatch_names{"only_at_source", "only_at_target", "different"};
+using Mismatches = std::array<std::int64_t, mismatch_names.size()>;
+
+void print_mismatch(Session& session, const DifferingKey& key, Mismatches& counts) {
+    const std::size_t place = key.target.values.empty() ? 0 : key.source.values.empty() ? 1 : 2;
+    const char *name = mismatch_names[place], *kind = name_of(key.difference.kind);
+    ++counts[place];
+    if (!session.json) return session.out.line(name + ("\t" + session.shown(key.source.key)) + "\t" + kind);
     auto document = json_document();
-    add_bytes(document, "key", key);
+    add_bytes(document, "key", key.source.key);
     document["difference"] = name;
+    document["kind"] = kind;
     session.document(document);
 }
 
-void print_totals(Session& session, const Comparison& totals) {
-    const auto [at_source, at_target, different] = totals.mismatches;
+void print_totals(Session& session, const Findings& totals, const Mismatches& counts) {
     if (session.json) {
         auto document = json_document();
         document["compared"] = totals.keys;
-        for (std::size_t i = 0; i < mismatch_names.size(); ++i) document[mismatch_names[i]] = totals.mismatches[i];
+        for (std::size_t i = 0; i < mismatch_names.size(); ++i) document[mismatch_names[i]] = counts[i];
         document["changing"] = totals.changing;
         return session.document(document);
     }
-    session.out.line("compared " + counted(static_cast<std::size_t>(totals.keys), "key") + ": " + grouped(at_source) +
-                     " only at the source, " + grouped(at_target) + " only at the target, " + grouped(different) +
+    session.out.line("compared " + counted(static_cast<std::size_t>(totals.keys), "key") + ": " + grouped(counts[0]) +
+                     " only at the source, " + grouped(counts[1]) + " only at the target, " + grouped(counts[2]) +
                      " different" +
                      (totals.changing == 0 ? "" : "; " + grouped(totals.changing) + " changed too often to be judged"));
+    if (totals.total() != 0) session.out.remark("(the keys that differ are " + totals.text() + ")");
 }
 
 }  // namespace
 
 Result<Done> mirror_table(const follow::Options& wanted, Session& source) {
     watch_interrupts();
-    Plan plan;
-    plan.task = task_of(wanted);
-    plan.accepted_stop = wanted.accept_loss;
+    Job job;
+    job.task = task_of(wanted);
+    job.accepted_stop = wanted.accept_loss;
     // Limit each wait for changes, so that the mirror can renew its lock and measure its lag in time for each report.
-    plan.wait_ms =
+    job.wait_ms =
         static_cast<std::int32_t>(std::min({wanted.lease_ms / 5, wanted.report_every_ms, std::int64_t{1000}}));
     Session target(wanted.into, source.out);
-    Report report(source.json, wanted.report_every_ms, plan.wait_ms);
-    ProcessHost host(source.out, &report);
+    Report report(source.json, wanted.report_every_ms, job.wait_ms);
+    ProcessHost host(source.out, &report, wanted.table, wanted.save_file);
     Remotes remotes(wanted, source, target);
     Link link({remotes.source, remotes.target, remotes.feed, remotes.records, host});
     auto own = set_up_mirror(wanted, remotes, link);
     if (!own) return own.failure();
-    plan.own = std::move(*own);
-    plan.own.holder = process_name();
-    plan.check_direction = [&]() -> Result<Done> {
+    job.own = std::move(*own);
+    job.own.holder = process_name();
+    job.check_direction = [&]() -> Result<Done> {
         const auto upstream = check_upstream(remotes, link);
         return upstream ? Result<Done>(Done{}) : upstream.failure();
     };
-    return run_mirror(link, plan);
+    job.other_settings = [&remotes] { return other_settings(remotes); };
+    job.plan_command = plan_command(wanted, source);
+    return run_mirror(link, job);
 }
 
 Result<bool> print_comparison(const follow::Options& wanted, Session& source) {
     Session target(wanted.into, source.out);
-    ProcessHost host(source.out, nullptr);
+    ProcessHost host(source.out);
     Remotes remotes(wanted, source, target);
     Link link({remotes.source, remotes.target, remotes.feed, remotes.records, host});
-    if (auto ready = set_up_comparison(remotes, link); !ready) return ready.failure();
-    const auto totals = compare_tables(link, wanted.share, [&source](const std::string& key, Mismatch mismatch) {
-        print_mismatch(source, key, mismatch);
+    Mismatches counts = {};
+    const auto totals = compare_remotes(wanted.share, remotes, link, [&](const std::vector<DifferingKey>& batch) {
+        for (const DifferingKey& key : batch) print_mismatch(source, key, counts);
+        return Done{};
     });
     if (!totals) return totals.failure();
-    print_totals(source, *totals);
-    return std::ranges::all_of(totals->mismatches, [](std::int64_t count) { return count == 0; });
+    print_totals(source, *totals, counts);
+    return totals->total() == 0;
 }
 
 }  // namespace ashlar::cli::mirror

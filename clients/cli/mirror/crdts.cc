@@ -3,16 +3,11 @@
 #include <boost/json.hpp>
 #include <set>
 
+#include "connection/context.h"
 #include "kit/text.h"
-#include "mirror/context.h"
 
 namespace ashlar::cli::mirror {
 namespace {
-
-std::vector<Dot> last_dots_of(const Entry& entry) {
-    const auto context = opened_context(entry.context);
-    return context ? context->last_dots() : std::vector<Dot>();
-}
 
 boost::json::array missing_elements(const boost::json::value& lacking, const boost::json::value& whole) {
     std::set<std::string> present;
@@ -55,12 +50,12 @@ bool is_composite(const Entry& entry) {
 }
 
 bool has_several_writers(const Entry& entry) {
-    const std::vector<Dot> dots = last_dots_of(entry);
+    const std::vector<Dot> dots = last_dots_in(entry.context);
     return is_composite(entry) && !dots.empty() && dots.front().actor.node != dots.back().actor.node;
 }
 
 bool shows_last_operation(const Entry& entry) {
-    const std::vector<Dot> dots = last_dots_of(entry);
+    const std::vector<Dot> dots = last_dots_in(entry.context);
     if (entry.values.size() != 1 || dots.empty() || has_several_writers(entry)) return false;
     // All dots come from one node and are sorted chronologically, so the last dot is the latest operation.
     const Dot& last = dots.back();

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "mirror/context.h"
+#include "connection/context.h"
+#include "kit/hash.h"
 #include "mirror/crdts.h"
 #include "mirror/link.h"
 
@@ -14,18 +15,14 @@ bool is_lasting(const thrift::VersionValue& version, std::int64_t clock_us) {
     return !version.__isset.expires_us || version.expires_us - clock_tolerance_us > clock_us;
 }
 
-std::int64_t latest_write_us(const Versions& values) {
-    return std::ranges::max_element(values, {}, &thrift::VersionValue::written_us)->written_us;
+/// Returns the time of the key's last write or removal, or 0 if that is unknown.
+std::int64_t changed_us(const Entry& entry) {
+    if (entry.values.empty()) return entry.removed_us;
+    return std::ranges::max_element(entry.values, {}, &thrift::VersionValue::written_us)->written_us;
 }
 
 std::int64_t expiry_or_max_us(const thrift::VersionValue& version) {
     return version.__isset.expires_us ? version.expires_us : INT64_MAX;
-}
-
-std::size_t bytes_in(const Versions& values) {
-    std::size_t out = 0;
-    for (const thrift::VersionValue& version : values) out += version.value.size();
-    return out;
 }
 
 std::optional<std::int64_t> counter_in(const Versions& values) {
@@ -36,13 +33,72 @@ std::optional<std::int64_t> counter_in(const Versions& values) {
     return sum;
 }
 
-/// Whether the target's CRDT may contain an operation that was never mirrored to the source. If several nodes have
-/// written to a CRDT, its write time may be older than its latest operation, so the write time cannot rule this out.
-bool may_hide_write(const Entry& source, const Entry& target, const Fork& fork) {
-    if (fork.is_lossless || !has_several_writers(target) || latest_write_us(target.values) >= fork.ended_us)
-        return false;
-    const auto gap = gap_between(source, target);
-    return !gap || !gap->is_empty();
+/// Whether both entries are sets or maps, and the first has everything that the second has.
+bool includes(const Entry& whole, const Entry& part) {
+    const auto gap = gap_between(whole, part);
+    return gap && gap->is_empty();
+}
+
+/// Whether the source has each of the target's values for at least as long, except those that are about to expire.
+bool keeps_values(const Entry& source, const Entry& target, const Baseline& baseline) {
+    if (baseline.has_merged && includes(source, target)) return true;
+    return std::ranges::all_of(target.values, [&](const thrift::VersionValue& version) {
+        return !is_lasting(version, baseline.source_clock_us) ||
+               std::ranges::any_of(source.values, [&](const auto& one) {
+                   return one.value == version.value && expiry_or_max_us(one) >= expiry_or_max_us(version);
+               });
+    });
+}
+
+/// Whether a table has changed a key since the two tables were equal.
+enum class Change : std::uint8_t { no, maybe, yes };
+
+Change change_at_source(const Entry& source, const Baseline& baseline) {
+    // Nodes before 0.16.0 do not say when a key was removed.
+    if (changed_us(source) >= baseline.synced_us || changed_us(source) == 0) return Change::yes;
+    return is_composite(source) && !shows_last_operation(source) ? Change::maybe : Change::no;
+}
+
+Change change_at_target(const Entry& source, const Entry& target, const Baseline& baseline) {
+    const std::int64_t time_us = changed_us(target);
+    if (!baseline.fork || baseline.fork->is_lossless || time_us == 0 || time_us >= baseline.fork->ended_us)
+        return Change::no;
+    if (time_us >= baseline.fork->target_us) return Change::yes;
+    return has_several_writers(target) && !includes(source, target) ? Change::maybe : Change::no;
+}
+
+/// Whether the target's state is the later one, for a key that the source has not changed since the tables were equal.
+/// The write time of a mirrored value is the time at which it was copied.
+bool is_target_later(const Entry& source, const Entry& target, const Baseline& baseline) {
+    if (changed_us(target) == 0 || changed_us(target) - baseline.skew_us > changed_us(source)) return true;
+    // Neither a touch nor every operation on a CRDT changes the write time.
+    const auto value = &thrift::VersionValue::value;
+    return std::ranges::equal(source.values, target.values, {}, value, value) ||
+           (baseline.fork && is_composite(target) && !shows_last_operation(target));
+}
+
+Difference without_trace_at_source(Change at_target, const Baseline& baseline) {
+    if (at_target == Change::yes && baseline.fork->target_us != 0)
+        return {Kind::lost_write, "the copy got the value after the tables parted, and the table has no trace of it"};
+    if (at_target == Change::no && baseline.is_source_complete)
+        return {Kind::removed, "the table once had the value, and has purged the tombstone of its removal", true, true};
+    return {Kind::missing, "the table has either lost the key, or removed it and purged the tombstone"};
+}
+
+Difference without_value_at_target(const Entry& source, const Entry& target, const Baseline& baseline) {
+    const Change at_source = change_at_source(source, baseline);
+    if (change_at_target(source, target, baseline) == Change::yes)
+        return at_source == Change::no
+                   ? Difference{Kind::lost_removal, "the copy removed the key after the tables parted"}
+                   : Difference{Kind::conflict, "the copy removed the key, and the table has changed it"};
+    // The target's copy of a value with a TTL may simply have expired before a touch was mirrored.
+    if (at_source == Change::yes || !baseline.is_target_complete || has_expiry(source))
+        return {Kind::added, "the copy has not received the key", has_history(target)};
+    if (!has_history(target))
+        return {Kind::surplus, "the copy has either lost the key, or removed it and purged the tombstone"};
+    if (at_source == Change::no && is_target_later(source, target, baseline))
+        return {Kind::lost_removal, "the table's value is older than the removal that the copy has"};
+    return {Kind::undecidable, "the copy has removed the key, and the times do not show which change came last"};
 }
 
 }  // namespace
@@ -55,13 +111,12 @@ bool is_simple(const Versions& values) {
     return values.empty() || (values.size() == 1 && crdt_kind(values.front()).empty());
 }
 
-bool has_expiry(const Entry& entry) {
+bool has_expiry(const thrift::ScanEntry& entry) {
     return std::ranges::any_of(entry.values, [](const auto& one) { return one.__isset.expires_us; });
 }
 
 bool has_history(const Entry& entry) {
-    const auto context = opened_context(entry.context);
-    return context && context->has_history();
+    return !entry.values.empty() || entry.removed_us != 0 || shows_history(entry.context);
 }
 
 std::string context_to_replace(const Entry& found, client::TableKind kind) {
@@ -86,52 +141,47 @@ bool has_lasting_value(const Entry& entry, std::int64_t clock_us) {
     return std::ranges::any_of(entry.values, [clock_us](const auto& one) { return is_lasting(one, clock_us); });
 }
 
-bool is_revived(const Entry& source, const Baseline& baseline) {
-    // Ignore values with a TTL. The target's copy may simply have expired before a TTL extension was mirrored.
-    if (source.values.empty() || has_expiry(source)) return false;
-    return latest_write_us(source.values) < (baseline.fork ? baseline.fork->source_us : baseline.mirrored_until_us);
+std::uint64_t hash_of(const Versions& values) {
+    std::uint64_t out = 0;
+    for (const thrift::VersionValue& one : values)
+        out += (kit::hash64(one.value) + kit::hash64(crdt_kind(one)) * 3) *
+               (2 * static_cast<std::uint64_t>(one.expires_us) + 1);
+    return out;
+}
+
+std::optional<Kind> kind_named(std::string_view name) {
+    const auto found = std::ranges::find(kind_names, name);
+    return found == kind_names.end() ? std::nullopt : std::optional(static_cast<Kind>(found - kind_names.begin()));
 }
 
 Difference difference_of(const Entry& source, const Entry& target, const Baseline& baseline) {
-    const auto is_at_stake = [&](const thrift::VersionValue& version) {
-        const auto preserves = [&version](const thrift::VersionValue& one) {
-            return one.value == version.value && expiry_or_max_us(one) >= expiry_or_max_us(version);
-        };
-        return is_lasting(version, baseline.source_clock_us) && std::ranges::none_of(source.values, preserves);
-    };
-    if (std::ranges::none_of(target.values, is_at_stake)) return Difference::harmless;
-    const auto& fork = baseline.fork;
-    const bool is_unmirrored =
-        fork && std::ranges::any_of(target.values, [&](const auto& one) {
-            return one.written_us >= fork->target_us && one.written_us < fork->ended_us && is_at_stake(one);
-        });
-    if (source.values.empty() && !has_history(source)) return Difference::lost;
-    if (source.values.empty() && is_unmirrored) return Difference::recreated;
-    const bool may_be_unmirrored = is_unmirrored || (fork && may_hide_write(source, target, *fork));
-    if (source.values.empty()) return may_be_unmirrored ? Difference::contested : Difference::removed;
+    if (target.values.empty()) return without_value_at_target(source, target, baseline);
+    const Kind ordinary = source.values.empty() ? Kind::removed : Kind::changed;
+    if (keeps_values(source, target, baseline))
+        return {ordinary, "the table has every value of the copy that is not about to expire", false};
+    const Change at_source = change_at_source(source, baseline), at_target = change_at_target(source, target, baseline);
+    if (!has_history(source)) return without_trace_at_source(at_target, baseline);
 
-    // Decide whether the source's value is suspiciously old. If the time of a failover is known, the value is old if it
-    // was written before that time. Otherwise it is old if it was written before the recovery point and before the
-    // target's value. (The write time of the target's value is the time at which the mirror copied it.)
-    const std::int64_t written_us = latest_write_us(source.values);
-    const bool is_old =
-        fork && fork->source_us != 0
-            ? written_us < fork->source_us
-            : written_us < baseline.mirrored_until_us && written_us + baseline.skew_us < latest_write_us(target.values);
-    // Difference::older lets --copy-back copy the target's value over the source's. For a counter, set or map, that is
-    // safe only if its write time is that of its last operation, and the target stores it as a CRDT, not as text.
-    if (is_old && (!is_composite(source) || (shows_last_operation(source) && target.values.front().__isset.kind)))
-        return Difference::older;
-    // When mirroring back after a failover, a set or map that is smaller at the source is not a loss: applications have
-    // removed its elements since the source was promoted.
-    if (is_old &&
-        (!fork || may_be_unmirrored || counter_in(source.values) || bytes_in(source.values) >= bytes_in(target.values)))
-        return Difference::shrunk;
-    if (fork) return may_be_unmirrored ? Difference::contested : Difference::harmless;
-    // If the source lost some increments of a counter and was then incremented again, the counter's write time is
-    // recent. The only sign of the loss is that its sum is smaller than the target's.
+    const Difference undated{Kind::undecidable, "the write time of a CRDT does not show when it was last changed"};
+    if (at_source == Change::no) {
+        if (is_composite(source) && !target.values.front().__isset.kind)
+            return {Kind::undecidable, "the table's CRDT is older, but the copy has only the text of a CRDT"};
+        if (at_target == Change::yes) return {Kind::lost_write, "only the copy has changed the key"};
+        if (is_target_later(source, target, baseline))
+            return {Kind::lost_write, "the table has gone back to a state from before the copy's value"};
+        if (baseline.fork) return {Kind::undecidable, "neither has changed the key, so one of them has lost a write"};
+        return {ordinary, "the copy has gone back to an earlier value"};
+    }
+    if (at_source == Change::yes && at_target == Change::yes) return {Kind::conflict, "both have changed the key"};
+    if (at_target != Change::no) return undated;
+    // If the source's set merely lacks some elements, it has removed them since the failover.
+    if (at_source == Change::maybe && !(baseline.fork && (baseline.fork->is_lossless || includes(target, source))))
+        return undated;
     const auto is = counter_in(source.values), was = counter_in(target.values);
-    return is && was && *was > 0 && *is < *was ? Difference::shrunk : Difference::rewritten;
+    if (!baseline.fork && !baseline.is_source_complete && is && was && *was > 0 && *is < *was)
+        return {Kind::undecidable, "the table's counter is smaller, so it may have lost increments"};
+    if (ordinary == Kind::changed) return {ordinary, "only the table has changed the key"};
+    return {ordinary, "the table has a tombstone of the removal", true, source.removed_us == 0};
 }
 
 }  // namespace ashlar::cli::mirror

@@ -108,19 +108,27 @@ Result<Done> Link::refresh(Side side) {
     return read_batch(side, {}, none);
 }
 
+Result<Done> Link::list(Side side, Page& page, bool with_hashes) {
+    if (host.is_interrupted()) return failed("interrupted");
+    const auto done = persist(side, [&]() -> Result<Done> {
+        auto listed = table(side).list(page.next, with_hashes);
+        if (!listed) return listed.failure();
+        page = {{}, {}, std::move(listed->next)};
+        for (std::size_t i = 0; i < listed->keys.size(); ++i) {
+            if (!feed.is_in_share(listed->keys[i])) continue;
+            page.keys.push_back(std::move(listed->keys[i]));
+            if (with_hashes) page.hashes.push_back(listed->hashes[i]);
+        }
+        return Done{};
+    });
+    return done ? keep_alive() : done;
+}
+
 Result<Done> Link::each_page(Side side, const KeysHandler& on_keys) {
-    KeyPage page;
+    Page page;
     do {
-        if (host.is_interrupted()) return failed("interrupted");
-        auto done = persist(side, [&]() -> Result<Done> {
-            auto listed = table(side).list(page.next);
-            if (!listed) return listed.failure();
-            page = std::move(*listed);
-            return Done{};
-        });
-        std::erase_if(page.keys, [this](const std::string& key) { return !feed.is_in_share(key); });
+        auto done = list(side, page, false);
         if (done && !page.keys.empty()) done = on_keys(page.keys);
-        if (done) done = keep_alive();
         if (!done) return done;
     } while (page.next);
     return Done{};

@@ -36,7 +36,9 @@ public:
     Result<Done> persist(Side side, const Attempt& attempt);
     /// Returns one entry for each key, in the same order.
     Result<std::vector<Entry>> read(Side side, std::span<const std::string> keys);
-    /// Passes one table's keys in this mirror's token range (its share) to `on_keys`, a page at a time.
+    /// Replaces `page` with the next page of the keys in this mirror's token range (its share).
+    Result<Done> list(Side side, Page& page, bool with_hashes);
+    /// Passes one table's keys to `on_keys`, a page at a time.
     Result<Done> each_page(Side side, const KeysHandler& on_keys);
     Result<Done> refresh(Side side);
 

@@ -11,12 +11,6 @@ namespace {
 constexpr std::int64_t standby_poll_ms = 500;
 constexpr int release_attempts = 4;
 
-bool is_superseded(const Record& record, const std::vector<Record>& records) {
-    return std::ranges::any_of(records, [&record](const Record& other) {
-        return other.generation > record.generation && other.share.contains(record.share);
-    });
-}
-
 /// Whether other mirrors have completed a snapshot of every key in this token range since the last failover.
 bool has_ended_fork(const Share& share, const std::vector<Record>& records) {
     double covered = 0;
@@ -160,6 +154,7 @@ Result<Done> Lock::outwait(Record rival) {
     load_synced(rival);
     const Time now = link_.host.now();
     auto& [context, since] = seen_[rival.key()];
+    has_live_rival_ = !context.empty() && context != rival.context;
     if (std::exchange(context, rival.context) != rival.context) since = now;
     const std::int64_t left_ms = rival.lease_ms - microseconds_between(since, now) / 1000;
     if (left_ms > 0) {

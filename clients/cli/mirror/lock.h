@@ -34,6 +34,8 @@ public:
     /// Stores the record and frees the lock, without retrying for long.
     Result<Done> release();
     bool was_lost() const { return was_lost_; }
+    /// While acquire() waits, whether the process that has the lock has just renewed it.
+    bool has_live_rival() const { return has_live_rival_; }
 
     /// Returns this mirror's record. The caller may change its members `progress` and `stop`.
     Record& record() { return own_; }
@@ -102,6 +104,7 @@ private:
     /// older record, the target has lost data.
     std::pair<std::int64_t, std::int64_t> acknowledged_;
     bool is_held_ = false, was_lost_ = false, has_seen_records_ = false, has_gone_back_ = false;
+    bool has_live_rival_ = false;
     bool has_news_ = false;     ///< The record has an important change, and should be stored at once.
     bool may_protect_ = false;  ///< No 0.11.0 mirror is running, so the table may be marked as a mirror target.
     /// For each record that another process has locked, its causal context and when that context was first seen.

@@ -1,6 +1,6 @@
 #include "mirror/mirror.h"
 
-#include "mirror/audit.h"
+#include "mirror/repair.h"
 #include "mirror/upstream.h"
 #include "mirror/writer.h"
 #include "output/byte_text.h"
@@ -12,38 +12,34 @@ constexpr std::int64_t first_delay_ms = 50, longest_delay_ms = 1000;
 /// How often a mirror whose target is full tries to free space, by removing keys that the source no longer has.
 constexpr std::chrono::seconds room_search_pause(30);
 
-/// Returns the error that explains why the mirror stays stopped after --copy-back.
-Failure remaining_failure(const Stop& stop) {
-    return needs_operator(
-        "the mirror stays stopped, because some keys may have changed at the source since the loss, and were not "
-        "copied back. " +
-        stop.reason + ". List them with --compare, and export the target if you need their values. " +
-        (stop.offers_merge ? "Run --copy-back again to add to the source's sets and maps what only the target's "
-                             "have, which includes the elements that were removed since the loss. Or run"
-                           : "Then run") +
-        " the command once with --accept-loss " + stop.id);
-}
+/// How often the settings of the two tables are compared, and how soon that is tried again after a failure.
+constexpr std::chrono::seconds settings_pause(10), unknown_settings_pause(300);
+/// No node purges a tombstone sooner than this, whatever its limits.tombstone_grace.
+constexpr std::int64_t shortest_grace_us = 60'000'000;
 
-Failure stop_failure(const Record& record) {
-    if (record.stop.offers_merge) return remaining_failure(record.stop);
-    return needs_operator(
-        "the mirror has stopped, because the target may hold the last copy of some data. " + record.stop.reason +
-        ". Add --compare to the command to list the keys. Then run it once with --copy-back to copy the " +
-        (record.stop.is_for_removals ? "removed keys" : "lost writes") + " back to the source, or with --accept-loss " +
-        record.stop.id + " to make the target equal to the source");
+Failure stop_failure(const Stop& stop, const Job& job) {
+    const char* rescue =
+        stop.offers_merge ? "Run --copy-back again to add to the source's sets and maps what only the target's have, "
+                            "which includes the elements that were removed since the loss."
+                          : "With --copy-back, this command gives the source the writes and removals that it lacks.";
+    return needs_operator("the mirror has stopped, because the target may hold the last copy of some data. " +
+                          stop.reason + ". To see what this means and choose what to rescue, run `" + job.plan_command +
+                          "`. " + rescue + " When nothing is left to rescue, --accept-loss " + stop.id +
+                          " makes the target equal to the source");
 }
 
 class Mirror {
 public:
-    Mirror(Link& link, const Plan& plan)
-        : link_(link), plan_(plan), lock_(link, plan.own), writer_(link, lock_), upstream_(link, lock_) {}
+    Mirror(Link& link, const Job& job)
+        : link_(link), job_(job), lock_(link, job.own), writer_(link, lock_), upstream_(link, lock_) {}
 
     Result<Done> run() {
-        link_.term = plan_.own.term;
+        link_.term = job_.own.term;
         link_.keep_alive = [this] { return lock_.keep_alive(); };
         Result<Done> done = link_.refresh(Side::source);
         while (done) {
             done = lock_.acquire([this](const Record& record) { return admit(record); });
+            if (has_rival_finished_) return Done{};
             const bool was_held = static_cast<bool>(done);
             if (done) done = follow();
             if (done || !was_held || !lock_.was_lost()) break;
@@ -61,18 +57,32 @@ private:
     Progress& progress() { return lock_.record().progress; }
     std::string new_stop_id() { return kit::hex(link_.host.new_request_id().substr(12)); }
 
-    /// A stopped mirror runs only with --copy-back, or with --accept-loss and the ID of this stop.
     Result<Done> admit(const Record& record) {
-        if (record.stop.reason.empty() && plan_.task == Task::accept_loss && !has_begun_)
+        if (job_.task != Task::follow && lock_.has_live_rival()) return meet_rival(record);
+        if (job_.task != Task::accept_loss || has_begun_) return Done{};
+        if (record.stop.reason.empty())
             return misused("the mirror has not stopped, so there is no loss to accept: run it without --accept-loss");
-        const bool decides =
-            plan_.task == Task::copy_back || (plan_.task == Task::accept_loss && plan_.accepted_stop == record.stop.id);
-        if (record.stop.reason.empty() || (decides && !has_begun_)) return Done{};
+        if (job_.accepted_stop == record.stop.id) return Done{};
         link_.set_phase(Phase::stopped);
-        Failure why = stop_failure(record);
-        if (plan_.task == Task::accept_loss && !has_begun_)
-            why.sentence.insert(0, "the ID " + escape(plan_.accepted_stop) + " is wrong or has been used: ");
+        Failure why = stop_failure(record.stop, job_);
+        why.sentence.insert(0, "the ID " + escape(job_.accepted_stop) + " is wrong or has been used: ");
         return why;
+    }
+
+    /// Called while a command that should end waits for a mirror that may run for ever. In a switchover, the other
+    /// process does the same work, so the wait ends once it has copied every write of the demoted source.
+    Result<Done> meet_rival(const Record& record) {
+        const TableState& source = link_.state(Side::source);
+        has_rival_finished_ = job_.task == Task::catch_up && source.is_target && link_.status.synced &&
+                              record.progress.closed_term == source.term && record.stop.reason.empty();
+        const std::string rival = "(" + escape(link_.status.holder) + " is running this mirror";
+        if (has_rival_finished_) {
+            link_.host.remark(rival + ", and has copied the last write of the source)");
+            return failed("another process has finished the task");
+        }
+        if (!std::exchange(has_met_rival_, true))
+            link_.host.remark(rival + ", so this command waits. Stop that process and any standby)");
+        return Done{};
     }
 
     /// Returns a more helpful error than the node's if the state of a table explains the failure, for example because
@@ -87,15 +97,17 @@ private:
 
     Result<Done> follow() {
         // Check again for a mirror in the opposite direction, which may have started at the same time as this one.
-        if (auto checked = plan_.check_direction(); !checked) return checked;
+        if (auto checked = job_.check_direction(); !checked) return checked;
         if (auto fresh = refresh(); !fresh) return fresh;
         if (auto started = upstream_.start(); !started) return started;
+        if (job_.task == Task::copy_back) return copy_back();
         const bool is_first = !std::exchange(has_begun_, true);
         accepted_recoveries_ =
-            is_first && plan_.task == Task::accept_loss ? std::optional(lock_.record().stop.recoveries) : std::nullopt;
+            is_first && job_.task == Task::accept_loss ? std::optional(lock_.record().stop.recoveries) : std::nullopt;
         has_snapshot_begun_ = false;
         snapshot_end_ = link_.host.now();
         if (accepted_recoveries_) {
+            writer_.saves = true;
             // Give the stop a new ID, so that the argument of --accept-loss works only once. A process supervisor that
             // reruns the same command line then cannot accept a later loss.
             lock_.record().stop.id = new_stop_id();
@@ -105,17 +117,11 @@ private:
             link_.host.remark(
                 "(the target cannot refuse other writers or a forgotten mirror until all its nodes and "
                 "mirrors run version 0.12.0 or later)");
-        if (is_first && plan_.task == Task::copy_back) {
-            has_merged_ = lock_.record().stop.offers_merge;
-            const auto copied = copy_back(link_, lock_);
-            if (!copied && !link_.check_clocks()) return failed("cannot copy back " + copied.failure().sentence);
-            if (!copied) return copied.failure();
-            link_.host.remark("copied " + counted(static_cast<std::size_t>(*copied), "key") + " back to the source");
-        }
         // Task::check first reads the feed to its end, and only then takes its snapshot. A snapshot alone could not
         // tell a removal whose tombstone has been purged from a lost key.
-        if (plan_.task == Task::check && progress().position) progress().needs_copy = true;
-        lock_.restart_at(plan_.task > Task::check ? std::nullopt : progress().position);
+        if (job_.task == Task::check && progress().position) progress().needs_copy = true;
+        // A stopped mirror begins a snapshot, whose audit shows whether the reason for the stop still holds.
+        lock_.restart_at(lock_.record().stop.reason.empty() ? progress().position : std::nullopt);
         may_wait_ = false;
         caught_up_pages_ = 0;
         for (std::int64_t delay_ms = first_delay_ms; !is_finished();) {
@@ -123,6 +129,7 @@ private:
             const auto done = step();
             if (!done && !may_pass(done.failure())) return done;
             note_clocks();
+            if (done) note_settings();
             const auto problem = done ? link_.check_clocks() : done;
             link_.status.delay = problem ? "" : problem.failure().sentence;
             link_.publish();
@@ -140,9 +147,7 @@ private:
 
     /// Whether a task that ends after catching up is done. If the last page of the feed contained changes, one more
     /// page is read, because only an empty page shows that the lag is zero.
-    bool is_finished() const {
-        return plan_.task != Task::follow && caught_up_pages_ > (link_.status.is_level ? 0 : 1);
-    }
+    bool is_finished() const { return job_.task != Task::follow && caught_up_pages_ > (link_.status.is_level ? 0 : 1); }
 
     Result<Done> refresh() {
         if (auto fresh = link_.refresh(Side::target); !fresh) return fresh;
@@ -164,6 +169,16 @@ private:
         if (link_.skew_us() > clock_tolerance_us) lock_.doubt_target();
     }
 
+    void note_settings() {
+        if (link_.host.now() < next_settings_) return;
+        const auto other = job_.other_settings();
+        if (!other && next_settings_ == Time())
+            link_.host.remark("(the settings of the tables cannot be compared: " + other.failure().sentence + ")");
+        next_settings_ = link_.host.now() + (other ? settings_pause : unknown_settings_pause);
+        if (other && std::exchange(progress().other_settings, *other) != *other && !other->empty())
+            link_.host.remark("warning: the target has other settings than the source: " + escape(*other));
+    }
+
     /// Fetches and applies one page. After a failure, the same page is fetched again.
     Result<Done> step() {
         link_.trust_clocks();
@@ -171,7 +186,7 @@ private:
         if (auto looked = waits ? Done{} : upstream_.look_if_due(); !looked) return looked;
         const Time began = link_.host.now();
         const std::int64_t source_clock_us = link_.state(Side::source).clock_us;
-        auto page = link_.feed.next(lock_.cursor(), waits ? plan_.wait_ms : 0);
+        auto page = link_.feed.next(lock_.cursor(), waits ? job_.wait_ms : 0);
         const bool is_in_snapshot =
             page && (page->snapshot_begins || page->snapshot_ends || page->__isset.snapshot_milli);
         if (page && waits && page->changes.empty() && !is_in_snapshot) return Done{};
@@ -187,7 +202,8 @@ private:
         link_.status.snapshot_milli = page->snapshot_ends ? 1000 : page->snapshot_milli;
         if (auto safe = check_source(page->snapshot_begins); !safe) return safe;
         link_.set_phase(is_in_snapshot ? Phase::snapshot : Phase::following);
-        if (auto applied = apply(std::move(page->changes), is_in_snapshot); !applied) return applied;
+        if (auto applied = apply({page->changes.begin(), page->changes.end()}, is_in_snapshot); !applied)
+            return applied;
         if (page->snapshot_ends)
             if (auto removed = remove_strays(); !removed) return removed;
         if (auto held = lock_.renew(); !held || lock_.is_rewound()) return held;
@@ -226,7 +242,7 @@ private:
         if (page.caught_up) {
             set_synced(began, source_clock_us);
             link_.status.is_level = was_empty && link_.status.upstream_lag_us == 0;
-            may_wait_ = plan_.task == Task::follow;
+            may_wait_ = job_.task == Task::follow;
             ++caught_up_pages_;
         } else if (page.unreachable == 0 && page.lag_us > 0) {
             set_synced(began - std::chrono::microseconds(page.lag_us), source_clock_us - page.lag_us);
@@ -259,65 +275,118 @@ private:
         const bool is_due = snapshot_begins || (has_recovered && !accepted_recoveries_);
         if (!is_due || progress().may_replace) return Done{};
 
-        const auto is_witnessed = ask_witnesses(link_, lock_);
-        if (!is_witnessed) return is_witnessed.failure();
-        has_gone_back_ = has_gone_back_ || *is_witnessed;
-        const auto findings = audit(link_, lock_, has_merged_);
+        const auto findings = audit();
         if (!findings) return findings.failure();
-        const Record& record = lock_.record();
-        const bool has_lost_data = has_recovered || has_gone_back_ || findings->show_loss() ||
-                                   (!record.stop.reason.empty() && !record.stop.is_for_removals);
-        const bool is_rewritten = has_lost_data && findings->count(Difference::rewritten) != 0;
-        // If the source may have been reset to an earlier state, its tombstones are suspect: a tombstone may be an old
-        // one that has reappeared in place of a later value.
-        const bool may_have_gone_back = has_recovered || has_gone_back_ || (has_lost_data && !progress().is_forked);
-        const bool is_removal_suspect = may_have_gone_back && findings->count(Difference::removed) != 0;
-        if (accepted_recoveries_
-                ? findings->exceed(record.stop.counts)
-                : findings->show_loss() || is_rewritten || is_removal_suspect || findings->has_many_removals())
-            return stop(*findings, has_recovered, has_lost_data);
-        if (has_recovered && !accepted_recoveries_) progress().recoveries = recoveries;
-        if (*is_witnessed) progress().witnesses.clear();
+        if (accepted_recoveries_ ? findings->exceed(lock_.record().stop.counts) : is_at_stake(*findings))
+            return stop(*findings);
         has_gone_back_ = false;
+        if (!accepted_recoveries_) end_stop(recoveries);
         return Done{};
     }
 
-    Failure stop(const Findings& findings, bool has_recovered, bool has_lost_data) {
-        Record& record = lock_.record();
-        const char* cause = has_recovered          ? "The source has recovered from a lost majority. "
-                            : accepted_recoveries_ ? "More is at stake than when the mirror stopped before. "
-                            : has_gone_back_       ? "The source has gone back in time. "
-                                                   : "";
-        record.stop.reason = cause + findings.text(has_lost_data);
-        record.stop.counts = findings.counts();
-        record.stop.recoveries = link_.state(Side::source).recoveries;
-        record.stop.id = new_stop_id();
-        record.stop.is_for_removals =
-            !findings.show_loss() && !(has_lost_data && findings.count(Difference::rewritten) != 0);
-        const bool has_copied = plan_.task == Task::copy_back && !record.stop.is_for_removals;
-        record.stop.offers_merge = has_copied && findings.mergeable != 0;
+    /// Compares the tables, and notes any evidence that the source has lost data.
+    Result<Findings> audit(const DifferenceHandler& on_batch = {}) {
+        link_.set_phase(Phase::auditing);
+        Baseline baseline = baseline_of(lock_.record(), link_);
+        baseline.is_source_complete = baseline.is_source_complete && !has_gone_back_;
+        baseline.has_merged = has_merged_;
+        auto findings = compare_tables(link_, baseline, on_batch);
+        if (!findings) return findings;
+        progress().has_expiries = progress().has_expiries || findings->has_expiries;
+        const bool is_too_soon_for_purges =
+            progress().synced_us != 0 && link_.state(Side::source).clock_us < baseline.synced_us + shortest_grace_us;
+        const bool shows_loss = findings->count(Kind::lost_write) + findings->count(Kind::lost_removal) != 0 ||
+                                (findings->count(Kind::missing) != 0 && is_too_soon_for_purges);
+        // After a failover, the lost writes are those that were never mirrored, and the source is not to blame.
+        has_lost_data_ = has_gone_back_ || has_lost_data(lock_.record(), link_.state(Side::source)) ||
+                         (shows_loss && !baseline.fork);
+        return findings;
+    }
+
+    /// After a loss, even an ordinary change of the source may build on lost data.
+    bool is_at_stake(const Findings& findings) const {
+        return findings.need_decision() || (has_lost_data_ && findings.overwrites != 0);
+    }
+
+    Failure stop(const Findings& findings) {
+        Stop& stop = lock_.record().stop;
+        const std::int32_t recoveries = link_.state(Side::source).recoveries;
+        const bool is_after_drill = progress().is_forked && !lock_.record().fork.value_or(Fork{}).is_failback;
+        const char* cause =
+            recoveries > progress().recoveries.value_or(recoveries) ? "The source has recovered from a lost majority. "
+            : accepted_recoveries_ ? "More is at stake than when the mirror stopped before. "
+            : has_lost_data_       ? "The source has lost data or gone back in time. "
+            : is_after_drill ? "If the target was promoted for a drill, its writes are tests that need no rescue. "
+                             : "";
+        stop.reason = cause + ("The keys that differ are " + findings.text());
+        // A restart that finds the same loss must not invalidate the ID that an operator is about to use.
+        if (stop.id.empty() || recoveries > stop.recoveries || findings.exceed(stop.counts)) stop.id = new_stop_id();
+        if (!stop.has_lost_data) stop.lost_keys = findings.count(Kind::missing);
+        stop.has_lost_data = has_lost_data_;
+        stop.counts = findings.counts;
+        stop.recoveries = recoveries;
+        stop.offers_merge = job_.task == Task::copy_back && findings.mergeable != 0;
         link_.set_phase(Phase::stopped);
         if (auto saved = lock_.save(); !saved) return saved.failure();
-        return has_copied ? remaining_failure(record.stop) : stop_failure(record);
+        return stop_failure(stop, job_);
+    }
+
+    /// `recoveries` is the source's count from before the audit that found nothing at stake.
+    void end_stop(std::int32_t recoveries) {
+        if (link_.state(Side::source).is_reported) progress().recoveries = recoveries;
+        if (!std::exchange(lock_.record().stop, {}).reason.empty()) progress().position.reset();
+    }
+
+    /// Repairs the source with the kinds of difference that are known to be losses, and ends a stop if that suffices.
+    Result<Done> copy_back() {
+        const Stop before = lock_.record().stop;
+        const std::int32_t recoveries = link_.state(Side::source).recoveries;
+        auto findings = audit();
+        Repair repair{{Kind::lost_write, Kind::lost_removal}};
+        // If more keys are missing than when the loss was found, applications have removed some of them.
+        if (findings && has_lost_data_ && (!before.has_lost_data || findings->count(Kind::missing) <= before.lost_keys))
+            repair.takes.add(Kind::missing);
+        if (before.offers_merge) repair.merges = {Kind::changed, Kind::conflict, Kind::undecidable};
+        const bool had_lost_data = has_lost_data_;
+        if (findings)
+            findings = audit([&](const std::vector<DifferingKey>& batch) {
+                std::vector<Step> steps;
+                for (const DifferingKey& key : batch) steps.push_back(step_for(key));
+                return repair.apply(link_, std::move(steps));
+            });
+        const auto copied = static_cast<std::size_t>(repair.written + repair.removed);
+        link_.host.remark("copied " + counted(copied, "key") + " back to the source");
+        has_merged_ = before.offers_merge;
+        if (findings) findings = audit();
+        if (!findings && !link_.check_clocks()) return failed("cannot copy back " + findings.failure().sentence);
+        if (!findings) return findings.failure();
+        has_lost_data_ = has_lost_data_ || had_lost_data;
+        if (is_at_stake(*findings)) return stop(*findings);
+        if (before.reason.empty() && copied == 0 && findings->overwrites != 0)
+            return needs_operator(
+                "the source has lost nothing, but has changed since it was last mirrored. The keys that "
+                "differ are " +
+                findings->text() + ". To undo such changes, leave the mirror off and run `" + job_.plan_command + "`");
+        end_stop(recoveries);
+        link_.host.remark("the target was not changed, and the mirror can be started again");
+        return lock_.save();
     }
 
     /// Writes changes to the target. `shows_removals` means that a key which was really removed at the source must have
     /// a tombstone there. A key that is gone without one has then been lost, and the mirror stops.
     Result<Done> write(std::vector<Entry> changes, bool shows_removals) {
-        const bool is_in_snapshot = link_.status.phase != Phase::following;
-        std::vector<Witness> witnesses = progress().witnesses;
-        note_witnesses(witnesses, changes, is_in_snapshot, link_.state(Side::source).clock_us);
-        const auto unexplained = writer_.apply(
-            std::move(changes), shows_removals && !has_consent() ? Removes::only_explained : Removes::any);
+        // The audit has accepted the keys that a promoted table has removed and purged.
+        const bool is_checked =
+            shows_removals && !has_consent() && !baseline_of(lock_.record(), link_).is_source_complete;
+        const auto unexplained = writer_.apply(std::move(changes), is_checked ? Removes::only_explained : Removes::any);
         if (!unexplained) return unexplained.failure();
-        if (!*unexplained) {
-            progress().witnesses = std::move(witnesses);
-            return Done{};
-        }
-        auto findings = audit(link_, lock_);
+        if (!*unexplained) return Done{};
+        const auto findings = audit();
         if (!findings) return findings.failure();
-        if (findings->count(Difference::lost) == 0) findings->add(Difference::lost, **unexplained);
-        return stop(*findings, false, true);
+        if (is_at_stake(*findings)) return stop(*findings);
+        Failure again = failed("the key " + escape(**unexplained) + " has changed while it was being checked");
+        again.error_code = client::api.ERROR_UNAVAILABLE;
+        return again;
     }
 
     Result<Done> apply(std::vector<Entry> changes, bool is_in_snapshot) {
@@ -337,7 +406,6 @@ private:
     void end_snapshot() {
         if (accepted_recoveries_) progress().recoveries = std::max(progress().recoveries, accepted_recoveries_);
         accepted_recoveries_.reset();
-        has_merged_ = false;
         progress().may_replace = progress().is_forked = progress().is_repairing = false;
         lock_.record().stop = {};
         progress().awaits_recovery_point = true;
@@ -360,13 +428,14 @@ private:
     }
 
     Link& link_;
-    const Plan& plan_;
+    const Job& job_;
     Lock lock_;
     Writer writer_;
     Upstream upstream_;
     bool has_merged_ = false;  ///< --copy-back has added missing elements to the source's sets and maps.
     bool has_begun_ = false;   ///< The lock has been taken at least once.
-    bool has_snapshot_begun_ = false;
+    bool has_snapshot_begun_ = false, has_met_rival_ = false, has_rival_finished_ = false;
+    bool has_lost_data_ = false;  ///< The last audit had evidence that the source has lost data.
     /// The source has been found to be in an earlier state than before, and no audit has passed since.
     bool has_gone_back_ = false;
     bool may_wait_ = false;
@@ -375,14 +444,14 @@ private:
     /// from a lost majority when the mirror stopped. It is kept only in memory, so the mirror stays stopped if this run
     /// is interrupted.
     std::optional<std::int32_t> accepted_recoveries_;
-    Time next_room_search_;
+    Time next_room_search_, next_settings_;
     Time snapshot_end_;  ///< The time by which the last snapshot had ended.
 };
 
 }  // namespace
 
-Result<Done> run_mirror(Link& link, const Plan& plan) {
-    return Mirror(link, plan).run();
+Result<Done> run_mirror(Link& link, const Job& job) {
+    return Mirror(link, job).run();
 }
 
 }  // namespace ashlar::cli::mirror

@@ -14,8 +14,14 @@ namespace ashlar::cli::mirror {
 
 using follow::Share;
 using Time = client::Clock::time_point;
-using Entry = thrift::ScanEntry;
 using Versions = std::vector<thrift::VersionValue>;
+
+struct Entry : thrift::ScanEntry {
+    Entry() = default;
+    Entry(const thrift::ScanEntry& entry) : ScanEntry(entry) {}
+
+    std::int64_t removed_us = 0;  ///< The time of the key's tombstone, if Table::read() has reported one.
+};
 
 struct TableState : thrift::MirrorState {
     /// Whether the node reported this state, which requires version 0.12.0 or later. If it did not, only the clock is
@@ -28,8 +34,9 @@ struct Reading {
     TableState state;
 };
 
-struct KeyPage {
+struct Page {
     std::vector<std::string> keys;
+    std::vector<std::uint64_t> hashes;  ///< The hash_of() each key's values, if they were asked for.
     std::optional<std::string> next;
 };
 
@@ -50,7 +57,7 @@ public:
 
     /// Reads up to `batch_max` keys from a strict quorum. Without keys, it returns only the state.
     virtual Result<Reading> read(std::span<const std::string> keys) = 0;
-    virtual Result<KeyPage> list(const std::optional<std::string>& page) = 0;
+    virtual Result<Page> list(const std::optional<std::string>& page, bool with_hashes) = 0;
     /// Writes each entry's values, replacing what its context covers. An outcome of ERROR_CONFLICT means that the key
     /// must be read again. Without a fence, the writes are those of an ordinary client.
     virtual Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
@@ -64,6 +71,7 @@ public:
     virtual std::int64_t connections() const = 0;
 
     std::string name;
+    std::string prefix;  ///< Limits list() to the keys that begin with it.
     client::TableKind kind = client::TableKind::unknown;
     std::size_t batch_max = 1;
 };
@@ -125,6 +133,8 @@ public:
     virtual std::string new_request_id() = 0;
     virtual void report(const Status& status) = 0;
     virtual void remark(const std::string& text) = 0;
+    /// Durably stores entries whose values are about to be replaced or removed.
+    virtual Result<Done> save(std::span<const Entry> entries) = 0;
 };
 
 struct Ports {

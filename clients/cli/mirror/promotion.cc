@@ -31,6 +31,7 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
     out.table = out.target = note_name(records.front().target);
     out.source = records.front().source;
     out.upstream = records.front().upstream;
+    out.progress.recoveries = target.recoveries;
     // The failover's time is the earliest recovery point of all token ranges. lag_us_of() returns the age of that
     // point, so compute the age at a time in the far future and subtract it from that time.
     TableState later = target;
@@ -57,18 +58,20 @@ bool is_failback(const std::vector<Record>& source_records, const Record& own) {
     });
 }
 
-std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own) {
+std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own, const TableState& source) {
+    const auto rank = [](const Fork& fork) { return std::pair(!fork.is_replaced, fork.source_us + fork.target_us); };
     std::optional<Fork> out;
     for (const Record& record : records) {
         const auto note = as_promotion_note(record);
         if (!note || !note->fork) continue;
-        const bool is_forward = note->promoted == own.target && note->source == own.source;
         const bool is_reverse = note->promoted == own.source && note->source == own.target;
-        if (!is_forward && !is_reverse) continue;
+        if (note->promoted != own.target && !is_reverse) continue;
         Fork fork = *note->fork;
         if (is_reverse) std::swap(fork.source_us, fork.target_us);
         fork.is_lossless = fork.is_lossless && is_reverse;
-        if (!out || fork.source_us + fork.target_us > out->source_us + out->target_us) out = fork;
+        fork.is_failback = is_reverse && source.recoveries <= record.progress.recoveries.value_or(0);
+        fork.is_replaced = !is_reverse && note->source != own.source;
+        if (!out || rank(fork) > rank(*out)) out = fork;
     }
     return out;
 }

@@ -20,7 +20,7 @@ Record promotion_note(std::vector<Record> records, const TableState& target);
 /// a copy of its target, directly or through other mirrors.
 bool is_failback(const std::vector<Record>& source_records, const Record& own);
 /// Returns when the tables of a new mirror diverged, according to the latest note that either cluster has about them.
-std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own);
+std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own, const TableState& source);
 
 /// Waits until new request IDs are later than a mirror's last copies to a serial table, which are dated ahead. Call it
 /// after a table has been opened to clients, and before reporting that.

@@ -9,16 +9,12 @@ namespace ashlar::cli::mirror {
 namespace {
 
 constexpr std::int64_t record_number_max = std::int64_t{1} << 52;
+/// A write gets its timestamp shortly before it is stored. A write whose timestamp is up to this long before the
+/// recovery point may therefore not have been mirrored yet.
+constexpr std::int64_t write_in_flight_us = 250'000;
 
 std::int64_t bounded_number(const boost::json::value& number) {
     return std::clamp<std::int64_t>(number.as_int64(), 0, record_number_max);
-}
-
-Witness parse_witness(const boost::json::value& parts) {
-    const auto bytes = [&parts](std::size_t at) {
-        return from_base64(boost::json::value_to<std::string>(parts.at(at))).value();
-    };
-    return {bytes(0), bytes(1), bounded_number(parts.at(2)), bounded_number(parts.at(3))};
 }
 
 /// Parses a stored record, or returns nothing if it is damaged. Version 0.11.0 wrote no members after "synced_us".
@@ -46,7 +42,8 @@ std::optional<Record> parse_record(const Entry& entry) try {
     out.sequence = number("sequence");
     out.stop.reason = text_in(object, "stop");
     out.stop.id = text_in(object, "stop_id");
-    out.stop.is_for_removals = flag("stopped_for_removals");
+    out.stop.has_lost_data = flag("stop_lost_data");
+    out.stop.lost_keys = number("stop_lost_keys");
     out.progress.started_us = number("started_us");
     out.progress.lag_us = number("lag_us");
     out.progress.is_incomplete = flag("incomplete");
@@ -65,13 +62,12 @@ std::optional<Record> parse_record(const Entry& entry) try {
     if (object.contains("closed_term")) out.progress.closed_term = small("closed_term");
     out.stop.offers_merge = flag("stop_offers_merge");
     out.stop.recoveries = small("stop_recoveries");
-    if (const auto* counts = object.if_contains("stop_counts"))
+    if (const auto* counts = object.if_contains("stop_kinds"))
         for (const auto& count : counts->as_array()) out.stop.counts.push_back(bounded_number(count));
     if (const auto* fork = object.if_contains("fork"))
         out.fork = Fork{bounded_number(fork->at(0)), bounded_number(fork->at(1)), bounded_number(fork->at(2)),
-                        flag("fork_lossless")};
-    if (const auto* witnesses = object.if_contains("witnesses"))
-        for (const auto& one : witnesses->as_array()) out.progress.witnesses.push_back(parse_witness(one));
+                        flag("fork_lossless"),       flag("fork_failback"),       flag("fork_replaced")};
+    out.progress.other_settings = text_in(object, "other_settings");
     out.context = entry.context;
     if (object.contains("position")) {
         out.progress.position = from_base64(text_in(object, "position"));
@@ -100,7 +96,8 @@ std::string Record::text() const {
     out["sequence"] = sequence;
     out["stop"] = stop.reason;
     out["stop_id"] = stop.id;
-    out["stopped_for_removals"] = stop.is_for_removals;
+    out["stop_lost_data"] = stop.has_lost_data;
+    out["stop_lost_keys"] = stop.lost_keys;
     out["started_us"] = progress.started_us;
     out["lag_us"] = progress.lag_us;
     out["incomplete"] = progress.is_incomplete;
@@ -117,17 +114,39 @@ std::string Record::text() const {
     out["upstream_unknown"] = progress.is_upstream_unknown;
     if (progress.closed_term) out["closed_term"] = *progress.closed_term;
     out["stop_offers_merge"] = stop.offers_merge;
-    out["stop_counts"] = boost::json::value_from(stop.counts);
+    out["stop_kinds"] = boost::json::value_from(stop.counts);
     out["stop_recoveries"] = stop.recoveries;
     if (fork) out["fork"] = boost::json::array{fork->source_us, fork->target_us, fork->ended_us};
     if (fork) out["fork_lossless"] = fork->is_lossless;
-    auto& witnesses = out["witnesses"].emplace_array();
-    for (const Witness& one : progress.witnesses)
-        witnesses.push_back(
-            boost::json::array{to_base64(one.key), to_base64(one.context), one.changed_us, one.expires_us});
+    if (fork) out["fork_failback"] = fork->is_failback;
+    if (fork) out["fork_replaced"] = fork->is_replaced;
+    out["other_settings"] = progress.other_settings;
     if (progress.recoveries) out["recoveries"] = *progress.recoveries;
     if (progress.position) out["position"] = to_base64(*progress.position);
     return boost::json::serialize(out);
+}
+
+bool is_superseded(const Record& record, const std::vector<Record>& records) {
+    return std::ranges::any_of(records, [&record](const Record& other) {
+        return other.generation > record.generation && other.share.contains(record.share);
+    });
+}
+
+bool has_lost_data(const Record& record, const TableState& source) {
+    return record.stop.has_lost_data || source.recoveries > record.progress.recoveries.value_or(source.recoveries) ||
+           (record.progress.is_forked && record.fork && record.fork->is_replaced);
+}
+
+Baseline baseline_of(const Record& record, const Link& link) {
+    const Progress& progress = record.progress;
+    const bool is_intact = !progress.is_incomplete && !progress.is_repairing;
+    if (const auto& fork = record.fork; fork && progress.is_forked)
+        return {fork->source_us, fork, is_intact && fork->source_us != 0,
+                fork->is_failback && !has_lost_data(record, link.state(Side::source))};
+    if (progress.synced_us == 0) return {progress.started_us - link.skew_us(), {}, false, false};
+    const std::int64_t synced_us =
+        progress.source_synced_us != 0 ? progress.source_synced_us : progress.synced_us - link.skew_us();
+    return {synced_us - write_in_flight_us, {}, is_intact && link.state(Side::target).is_target, false};
 }
 
 Result<std::vector<Record>> parse_records(const std::vector<Entry>& entries) {
@@ -182,12 +201,13 @@ Result<Done> check_same_link(const std::vector<Record>& records, const Record& o
         const std::string steps = target.is_target
                                       ? "`ashlar table promote " + name + "` and `ashlar table demote " + name + "`"
                                       : forget_command(own.table);
-        return needs_operator("the target table " + name +
-                              (is_same_target
-                                   ? " is a mirror of another table, or its source was dropped and created again"
-                                   : " was dropped or replaced after it was mirrored") +
-                              ". To start a new mirror, which replaces the contents of the target table, run " + steps +
-                              " at the target");
+        return needs_operator(
+            "the target table " + name +
+            (is_same_target ? " is a mirror of another table, or its source was dropped and created again"
+                            : " was dropped or replaced after it was mirrored") +
+            ". To start a new mirror, which replaces the contents of the target table, run " + steps +
+            " at the target. If the source was restored from a backup, the new mirror will first stop "
+            "and offer to rescue what is newer");
     }
     return Done{};
 }

@@ -4,7 +4,6 @@
 
 #include "mirror/difference.h"
 #include "mirror/link.h"
-#include "mirror/witness.h"
 
 namespace ashlar::cli::mirror {
 
@@ -26,7 +25,7 @@ struct Progress {
     bool is_forked = false;       ///< No snapshot has been completed since the failover (Record::fork).
     bool is_repairing = false;    ///< The present snapshot was begun because the target may be damaged.
     bool awaits_recovery_point = false;  ///< The recovery point has not advanced since the last snapshot ended.
-    std::vector<Witness> witnesses;
+    std::string other_settings;  ///< How the target's settings differed from the source's when they were last read.
 
     // If the source is itself the target of another mirror, the mirrors form a chain (see upstream.h). The members
     // above describe only this mirror, and those below describe the earlier part of the chain.
@@ -43,10 +42,11 @@ struct Progress {
 struct Stop {
     std::string reason;            ///< Empty if the mirror has not stopped.
     std::string id;                ///< The argument for --accept-loss, which is valid for one attempt.
-    bool is_for_removals = false;  ///< The mirror stopped only because the source has removed keys.
+    bool has_lost_data = false;    ///< There is evidence that the source has lost data.
     bool offers_merge = false;     ///< A second --copy-back would add the missing elements of sets and maps.
+    std::int64_t lost_keys = 0;    ///< How many keys were missing when that evidence was found.
     /// The loss that was reported to the operator. --accept-loss accepts no more than this. `counts` has the number of
-    /// keys for each Difference, and `recoveries` says how often the source had recovered from a lost majority.
+    /// keys for each Kind, and `recoveries` says how often the source had recovered from a lost majority.
     std::vector<std::int64_t> counts;
     std::int32_t recoveries = 0;
 };
@@ -75,6 +75,13 @@ struct Record {
 
     std::string context;  ///< The causal context of the stored record, or empty if there is none.
 };
+
+/// Whether a mirror that started later has taken over all keys of this record.
+bool is_superseded(const Record& record, const std::vector<Record>& records);
+/// Whether the record or the source's state shows that the source has lost data since it was last audited.
+bool has_lost_data(const Record& record, const TableState& source);
+/// Returns what the record says about the common past of the two tables.
+Baseline baseline_of(const Record& record, const Link& link);
 
 /// Fails if any record is damaged.
 Result<std::vector<Record>> parse_records(const std::vector<Entry>& entries);

@@ -3,9 +3,10 @@
 #include <numeric>
 
 #include "client/pages.h"
+#include "connection/context.h"
 #include "import/batch.h"
 #include "kit/table_settings.h"
-#include "mirror/context.h"
+#include "mirror/difference.h"
 #include "mirror/link.h"
 #include "output/byte_text.h"
 
@@ -95,7 +96,6 @@ Result<thrift::MultiGetResponse> RemoteTable::multi_get(std::vector<std::string>
         return failed("the node returned a different number of keys than requested");
     reports_state_ = answer->__isset.mirror;
     if (reports_state_ && table_id_in(answer->mirror) != table_id_) return replaced();
-    is_promoted_ = reports_state_ && answer->mirror.is_promoted;
     return answer;
 }
 
@@ -138,22 +138,26 @@ Result<Reading> RemoteTable::read(std::span<const std::string> keys) {
             entry.key = keys[open[i]];
             entry.values = std::move(item.values);
             entry.context = std::move(item.context);
+            entry.removed_us = item.removed_us;
         }
         open = std::move(again);
     }
     return out;
 }
 
-Result<KeyPage> RemoteTable::list(const std::string& prefix, const std::optional<std::string>& page) {
-    client::Pages pages(name, {.prefix = prefix}, {.keys_only = true});
+Result<Page> RemoteTable::list(const std::optional<std::string>& page, bool with_hashes) {
+    client::Pages pages(name, {.prefix = prefix}, {.keys_only = !with_hashes});
     pages.request.__set_options(options);
     pages.request.options.__set_follower(true);
     if (page) pages.request.__set_page(*page);
     auto answer = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::scan, pages.request);
     if (!answer) return answer.failure();
     if (const auto advanced = pages.advance(*answer); !advanced) return failed(advanced.error().detail);
-    KeyPage out;
-    for (Entry& entry : answer->entries) out.keys.push_back(std::move(entry.key));
+    Page out;
+    for (thrift::ScanEntry& entry : answer->entries) {
+        out.keys.push_back(std::move(entry.key));
+        if (with_hashes) out.hashes.push_back(hash_of(entry.values));
+    }
     if (pages.has_more()) out.next = pages.request.page;
     return out;
 }
@@ -161,12 +165,11 @@ Result<KeyPage> RemoteTable::list(const std::string& prefix, const std::optional
 WriteRules RemoteTable::write_rules(const std::optional<Fence>& fence, const std::string& request_id) const {
     WriteRules rules{name, options, request_id, kind == client::TableKind::serial, holds_crdts, entry_bytes_max_, 0};
     rules.options.__isset.mirror_term = false;
-    // A write without a fence comes from --copy-back, which must not overwrite a concurrent write. In a last-write-wins
-    // table, only a conditional put ensures that.
+    // A write without a fence is a repair, which must not overwrite a concurrent write. In a last-write-wins table,
+    // only a conditional put ensures that. It also replaces a CRDT atomically, so that an interruption leaves no
+    // tombstone.
     rules.is_conditional = !fence && kind == client::TableKind::latest_wins;
-    // In a promoted table, --copy-back replaces a CRDT in one atomic write instead of removing it and writing it again.
-    // If it were interrupted after the removal, a later mirror would take the tombstone for an application's removal.
-    if (is_promoted_) rules.replacement_bytes_max = entry_bytes_max_;
+    if (!fence && reports_state_) rules.replacement_bytes_max = entry_bytes_max_;
     if (fence) rules.options.__set_mirror_term(fence->term);
     if (fence && fence->until_us) {
         rules.options.__set_mirror_until_us(*fence->until_us);
@@ -189,7 +192,9 @@ Result<Outcomes> RemoteTable::mark_as_copies(std::span<const Entry> entries, con
 }
 
 RemoteRecords::RemoteRecords(Session& session, std::string target)
-    : table(session, std::string(kit::mirror_records_table), {}), prefix_(target.empty() ? "" : target + "/") {}
+    : table(session, std::string(kit::mirror_records_table), {}) {
+    if (!target.empty()) table.prefix = target + "/";
+}
 
 Result<std::vector<Entry>> RemoteRecords::read() {
     std::vector<Entry> out;
@@ -203,7 +208,7 @@ Result<std::vector<Entry>> RemoteRecords::read() {
     do {
         // Use only the keys from the scan, and read the records separately. A scan of a serial table may show values
         // that were never committed.
-        auto page = table.list(prefix_, next);
+        auto page = table.list(next, false);
         if (!page) return page.failure();
         for (std::span rest(page->keys); !rest.empty(); rest = rest.subspan(std::min(rest.size(), table.batch_max))) {
             auto reading = table.read(rest.first(std::min(rest.size(), table.batch_max)));

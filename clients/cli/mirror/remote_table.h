@@ -18,8 +18,7 @@ public:
     Result<Done> identify();
 
     Result<Reading> read(std::span<const std::string> keys) override;
-    Result<KeyPage> list(const std::optional<std::string>& page) override { return list("", page); }
-    Result<KeyPage> list(const std::string& prefix, const std::optional<std::string>& page);
+    Result<Page> list(const std::optional<std::string>& page, bool with_hashes) override;
     Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
                            const std::string& request_id) override;
     Result<Outcomes> mark_as_copies(std::span<const Entry> entries, const std::optional<Fence>& fence,
@@ -46,7 +45,6 @@ private:
     std::string table_id_;         ///< The table's ID, as its causal contexts contain it.
     std::size_t entry_bytes_max_ = 0, frame_bytes_max_ = 0;
     bool reports_state_ = false;  ///< The node that responded last is of version 0.12.0 or later.
-    bool is_promoted_ = false;
     std::uint32_t probes_ = 0;
 };
 
@@ -63,9 +61,6 @@ public:
     Result<Done> remove(const std::string& key);
 
     RemoteTable table;
-
-private:
-    std::string prefix_;
 };
 
 }  // namespace ashlar::cli::mirror

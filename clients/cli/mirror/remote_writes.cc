@@ -1,6 +1,6 @@
 #include "mirror/remote_writes.h"
 
-#include "import/batch.h"
+#include "import/key_requests.h"
 #include "import/merging.h"
 #include "kit/hash.h"
 #include "mirror/difference.h"
@@ -9,16 +9,10 @@ namespace ashlar::cli::mirror {
 namespace {
 
 using Expiry = import::Expiry;
+using KeyWrite = import::KeyStep;
 
 /// The number of requests that are sent before their responses are read.
 constexpr std::size_t writes_in_flight = 200;
-
-struct KeyWrite {
-    enum class Kind : std::uint8_t { remove, put, put_if, operation, mark };
-    Kind kind = Kind::remove;
-    std::string value = {};
-    Expiry expiry = {0, {}};
-};
 
 /// The writes of one entry. Each is sent after the one before it has been acknowledged.
 struct KeyWrites {
@@ -87,42 +81,6 @@ bool is_merged(const WriteRules& rules, const std::string& key, const KeyWrite& 
     return write.kind != KeyWrite::Kind::operation && key.size() + write.value.size() > rules.entry_bytes_max;
 }
 
-void send_write(thrift::AshlarClient& client, const WriteRules& rules, const KeyWrites& one) {
-    const KeyWrite& write = one.writes[one.next];
-    const auto address = [&](auto& request) {
-        request.__set_table(rules.table);
-        request.__set_key(one.key);
-        request.__set_options(options_of_write(rules, one.key, one.next));
-        if (is_merged(rules, one.key, write)) request.options.__set_merged_value(true);
-    };
-    if (write.kind == KeyWrite::Kind::remove) {
-        thrift::RemoveRequest request;
-        address(request);
-        request.__set_context(one.context);
-        client.send_remove(request);
-    } else if (write.kind == KeyWrite::Kind::mark) {
-        thrift::SettleRequest request;
-        address(request);
-        request.__set_request_id(rules.request_id);
-        client.send_settle(request);
-    } else if (write.kind == KeyWrite::Kind::put_if) {
-        thrift::PutIfRequest request;
-        address(request);
-        request.__set_value(write.value);
-        request.__set_expected(one.context);
-        write.expiry.set(request);
-        client.send_put_if(request);
-    } else {
-        thrift::PutRequest request;
-        address(request);
-        request.__set_value(write.value);
-        request.__set_context(one.context);
-        if (write.kind == KeyWrite::Kind::operation) request.__set_operation(true);
-        write.expiry.set(request);
-        client.send_put(request);
-    }
-}
-
 /// Returns the outcome of a write that has failed. If the nodes cannot tell whether they have applied the write, the
 /// key must be read again. The rejection of a mark by a read-only table or a node before 0.15.0 is ignored, because the
 /// key already has the right value.
@@ -134,43 +92,22 @@ Result<Done> outcome_of_failure(const KeyWrites& one, const Fault& fault) {
     return why;
 }
 
-Result<Done> receive_write(thrift::AshlarClient& client, KeyWrites& one) try {
-    const KeyWrite::Kind kind = one.writes[one.next].kind;
-    if (kind == KeyWrite::Kind::remove) {
-        thrift::RemoveResponse answer;
-        client.recv_remove(answer);
-        one.context = answer.context;
-    } else if (kind == KeyWrite::Kind::mark) {
-        thrift::SettleResponse answer;
-        client.recv_settle(answer);
-    } else if (kind == KeyWrite::Kind::put_if) {
-        thrift::PutIfResponse answer;
-        client.recv_put_if(answer);
-        Failure exists = failed("the key has been written since it was read");
-        exists.error_code = client::api.ERROR_CONFLICT;
-        if (!answer.stored) return exists;
-    } else {
-        thrift::PutResponse answer;
-        client.recv_put(answer);
-    }
-    return Done{};
-} catch (const thrift::StoreError& refusal) {
-    return outcome_of_failure(one, Fault(refusal));
-}
-
 Result<Done> send_one_by_one(Session& session, const WriteRules& rules, std::vector<KeyWrites> open, Outcomes& out) {
-    struct Replies {
-        std::int32_t status = client::api.STATUS_OK;
-    };
     while (!open.empty()) {
-        const std::span some = std::span(open).first(std::min(open.size(), writes_in_flight));
-        const auto replies = session.data.ask(Repeat::never, [&](thrift::AshlarClient& client) {
-            for (const KeyWrites& one : some) send_write(client, rules, one);
-            for (KeyWrites& one : some) out[one.place] = receive_write(client, one);
-            return Replies{};
-        });
+        std::vector<import::KeyRequest> requests;
+        for (const KeyWrites& one : std::span(open).first(std::min(open.size(), writes_in_flight))) {
+            const KeyWrite& write = one.writes[one.next];
+            requests.push_back({one.key, write, one.context, options_of_write(rules, one.key, one.next)});
+            if (is_merged(rules, one.key, write)) requests.back().options.__set_merged_value(true);
+        }
+        const auto replies = import::exchange(session, rules.table, requests);
         if (!replies) return replies.failure();
-        for (KeyWrites& one : some) ++one.next;
+        for (std::size_t i = 0; i < requests.size(); ++i) {
+            KeyWrites& one = open[i];
+            const import::KeyReply& reply = (*replies)[i];
+            if (reply.refusal.error_code != 0) out[one.place] = outcome_of_failure(one, Fault(reply.refusal));
+            if (one.writes[one.next++].kind == KeyWrite::Kind::remove) one.context = reply.context;
+        }
         std::erase_if(open, [&out](const KeyWrites& one) { return !out[one.place] || one.next == one.writes.size(); });
     }
     return Done{};

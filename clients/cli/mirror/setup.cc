@@ -93,10 +93,10 @@ Result<Done> create_like_source(Remotes& remotes, Link& link) {
 }
 
 Result<bool> has_keys(Link& link) {
-    KeyPage page;
+    Page page;
     do {
         const auto done = link.persist(Side::target, [&]() -> Result<Done> {
-            auto listed = link.target.list(page.next);
+            auto listed = link.target.list(page.next, false);
             if (!listed) return listed.failure();
             page = std::move(*listed);
             return Done{};
@@ -107,17 +107,13 @@ Result<bool> has_keys(Link& link) {
 }
 
 Result<Done> open_source(Remotes& remotes, Link& link) {
-    auto done = reach_cluster(link, Side::source, remotes.source.session);
-    if (done) done = identify_table(link, Side::source, remotes.source);
-    if (done) done = link.persist(Side::source, [&remotes] { return remotes.feed.open(); });
-    return done ? link.refresh(Side::source) : done;
+    const auto done = open_table(link, Side::source, remotes.source);
+    return done ? link.persist(Side::source, [&remotes] { return remotes.feed.open(); }) : done;
 }
 
 Result<Done> check_distinct(const Remotes& remotes) {
     if (remotes.target.id != remotes.source.id) return Done{};
-    return failed(
-        "the source and the target are the same table: give another cluster with --into, or another table with "
-        "--into-table");
+    return failed("the source and the target are the same table: name another cluster or another table");
 }
 
 /// Returns whether the target has keys. Fails if no mirror may write to it.
@@ -128,8 +124,8 @@ Result<bool> inspect_target(Remotes& remotes, Link& link) {
     return has_keys(link);
 }
 
-/// Returns the times at which the two tables diverged in a failover, or nothing if neither table was ever promoted. The
-/// times are 0 if no promotion note (see promotion.h) is found.
+/// Returns the times at which the two tables diverged in a failover, or nothing if no promotion note (see promotion.h)
+/// is found.
 Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record& own) {
     std::vector<Entry> notes;
     for (const Side side : {Side::source, Side::target}) {
@@ -145,10 +141,7 @@ Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record
     }
     const auto records = parse_records(notes);
     if (!records) return records.failure();
-    std::optional<Fork> out = fork_in(*records, own);
-    if (!out && (link.state(Side::source).term != 0 || link.state(Side::target).term != 0)) out.emplace();
-    if (out) out->ended_us = link.state(Side::target).clock_us;
-    return out;
+    return fork_in(*records, own, link.state(Side::source));
 }
 
 /// Like find_fork(), but for a target that has not been demoted and so may still take writes. Returns nothing unless
@@ -159,13 +152,52 @@ Result<std::optional<Fork>> find_undemoted_fork(Remotes& remotes, Link& link, co
         const auto records = read_records(link, Side::source, remotes.source_records);
         if (!records) return records.failure();
         if (!is_failback(*records, own)) return out;
-        out = fork_in(*records, own);
+        out = fork_in(*records, own, link.state(Side::source));
     } else if (!link.state(Side::source).is_promoted) {
         return out;
     }
-    // The fork has no end time, because applications may still be writing to the target.
-    const Fork known = out.value_or(Fork{});
-    return std::optional(Fork{known.source_us, known.target_us, end_of_time_us});
+    if (!out) out.emplace();
+    out->is_lossless = false;
+    return out;
+}
+
+/// Only a mirror target has records, unless its nodes are too old to say what it is.
+bool may_have_mirror(const Link& link) {
+    return link.state(Side::target).is_target || !link.state(Side::target).is_reported;
+}
+
+Result<Baseline> find_baseline(const Share& share, Remotes& remotes, Link& link) {
+    const TableState target = link.state(Side::target);
+    const auto records = may_have_mirror(link) ? read_records(link) : std::vector<Record>();
+    if (!records) return records.failure();
+    std::optional<Baseline> out;
+    for (const Record& record : *records) {
+        if (record.target != remotes.target.id || record.is_void(target) || !record.share.overlaps(share) ||
+            is_superseded(record, *records))
+            continue;
+        // The earliest recovery point of all shares is safe, because it makes no change of the source look like a loss.
+        if (const Baseline one = baseline_of(record, link); !out || one.synced_us < out->synced_us) out = one;
+    }
+    if (out) return *out;
+    Record own;
+    own.source = remotes.source.id;
+    own.target = remotes.target.id;
+    const auto fork = find_fork(remotes, link, own);
+    if (!fork) return fork.failure();
+    if (!(own.fork = *fork)) return Baseline{};
+    own.fork->ended_us = end_of_time_us;
+    own.fork->is_lossless = own.fork->is_lossless && target.is_target;
+    own.progress.is_forked = true;
+    return baseline_of(own, link);
+}
+
+Result<thrift::TableDescription> describe_quickly(const RemoteTable& table) {
+    Common quick{table.session.data_route, table.session.admin_route};
+    if (quick.admin.endpoints.empty()) return failed("the target's admin port is not known (--into-admin)");
+    quick.clients.timeout_ms = quick.admin.timeout_ms = 1000;
+    Session session(quick, table.session.out);
+    const TableFacts facts = table_facts(session, table.name, ring_nodes(session));
+    return facts.table ? Result<thrift::TableDescription>(*facts.table) : failed(facts.why_not);
 }
 
 }  // namespace
@@ -207,12 +239,33 @@ Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link) {
     return upstream;
 }
 
-Result<Done> set_up_comparison(Remotes& remotes, Link& link) {
+Result<Done> open_table(Link& link, Side side, RemoteTable& table) {
+    auto done = reach_cluster(link, side, table.session);
+    if (done) done = identify_table(link, side, table);
+    return done ? link.refresh(side) : done;
+}
+
+Result<Findings> compare_remotes(const Share& share, Remotes& remotes, Link& link, const DifferenceHandler& on_batch) {
     auto done = open_source(remotes, link);
-    if (done) done = reach_cluster(link, Side::target, remotes.target.session);
-    if (done) done = identify_table(link, Side::target, remotes.target);
+    if (done) done = open_table(link, Side::target, remotes.target);
     if (done) done = check_distinct(remotes);
-    return done ? link.refresh(Side::target) : done;
+    const auto baseline = done ? find_baseline(share, remotes, link) : done.failure();
+    if (!baseline) return baseline.failure();
+    auto findings =
+        compare_tables(link, *baseline, on_batch, may_have_mirror(link) ? std::optional(share) : std::nullopt);
+    return findings || link.check_clocks() ? findings
+                                           : failed("cannot compare the tables " + findings.failure().sentence);
+}
+
+Result<std::string> other_settings(Remotes& remotes) {
+    auto source = describe_quickly(remotes.source);
+    const auto target = source ? describe_quickly(remotes.target) : source;
+    if (!target) return target.failure();
+    source->replicas = target->replicas;
+    source->per_datacentre = target->per_datacentre;
+    std::string out = differences(*target, json_settings(*source));
+    std::erase_if(out, [](char sign) { return sign == '"' || sign == '\\'; });
+    return out;
 }
 
 Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Link& link) {
@@ -266,6 +319,9 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
         const auto fork = state.is_target ? find_fork(remotes, link, own) : find_undemoted_fork(remotes, link, own);
         if (!fork) return fork.failure();
         own.fork = *fork;
+        if (!own.fork && state.is_target && (state.term != 0 || upstream_term != 0)) own.fork.emplace();
+        // Applications may still be writing to a target that has not been demoted.
+        if (own.fork) own.fork->ended_us = state.is_target ? state.clock_us : end_of_time_us;
     }
     if (own.fork && std::exchange(own.is_forced, false))
         link.host.remark(

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "follow/options.h"
+#include "mirror/comparison.h"
 #include "mirror/record.h"
 #include "mirror/remote_feed.h"
 
@@ -18,8 +19,12 @@ struct Remotes {
     bool may_read_source_records = true;
 };
 
-/// Looks up the source and target tables for a comparison. Both must exist, and nothing is changed.
-Result<Done> set_up_comparison(Remotes& remotes, Link& link);
+/// Connects to a table that must exist.
+Result<Done> open_table(Link& link, Side side, RemoteTable& table);
+/// Looks up both tables and what their mirror or a promotion has recorded, and compares them. Nothing is changed.
+Result<Findings> compare_remotes(const Share& share, Remotes& remotes, Link& link, const DifferenceHandler& on_batch);
+/// Describes how the target's settings differ from the source's, apart from its replicas. It gives up quickly.
+Result<std::string> other_settings(Remotes& remotes);
 /// Checks and prepares both tables, and returns a new record for this mirror, with no lock holder or progress yet.
 Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Link& link);
 /// Returns the tables of which the source is a mirror, directly or through others. Fails if the target is one of them.

@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "kit/copy_id.h"
+#include "kit/hash.h"
 #include "mirror/difference.h"
 #include "output/byte_text.h"
 
@@ -25,7 +26,7 @@ std::string copy_id_for(Link& link, Side side) {
     const Time now = link.host.now();
     const std::int64_t own_us = link.clock_at(side, now);
     const std::int64_t later_us = std::max(link.clock_at(Side::source, now), link.clock_at(Side::target, now));
-    // What --copy-back writes to the source is not recent, and applications are using that table.
+    // What a repair writes to the source is not recent, and applications are using that table.
     const std::int64_t lead_us = side == Side::target ? kit::mirror_lead.us : 0;
     const bool is_credible = later_us + lead_us < own_us + clock_tolerance_us;
     return kit::copy_id(WallTime{(is_credible ? later_us : own_us) + lead_us}, link.host.new_request_id());
@@ -33,16 +34,17 @@ std::string copy_id_for(Link& link, Side side) {
 
 }  // namespace
 
-Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries, WriteCall call) {
+Result<Outcomes> write_persistently(Link& link, Lock* lock, std::vector<Entry> entries, WriteCall call) {
+    const Side side = lock != nullptr ? Side::target : Side::source;
     Outcomes out(entries.size(), Done{});
     std::vector<std::size_t> places(entries.size());
     std::iota(places.begin(), places.end(), std::size_t{0});
     const std::string request_id = link.host.new_request_id();
     std::optional<Failure> no_space;
     const auto done = link.persist(side, [&]() -> Result<Done> {
-        if (auto held = lock.renew(); !held) return held;
-        if (side == Side::target) lock.note_write();
-        const auto fence = side == Side::target ? std::optional(lock.fence()) : std::nullopt;
+        if (auto held = lock != nullptr ? lock->renew() : Done{}; !held) return held;
+        if (lock != nullptr) lock->note_write();
+        const auto fence = lock != nullptr ? std::optional(lock->fence()) : std::nullopt;
         Table& table = link.table(side);
         const bool is_serial = table.kind == client::TableKind::serial;
         const auto outcomes = (table.*call)(entries, fence, is_serial ? copy_id_for(link, side) : request_id);
@@ -88,8 +90,10 @@ Result<std::optional<std::string>> Writer::apply(std::vector<Entry> changes, Rem
 }
 
 Result<std::optional<std::string>> Writer::apply_batch(std::span<Entry> changes, Removes removes) {
-    const bool depends_on_clocks =
-        std::ranges::any_of(changes, [](const Entry& entry) { return entry.values.empty() || has_expiry(entry); });
+    // A target whose clock is ahead hides values that would have to be saved.
+    const bool depends_on_clocks = saves || std::ranges::any_of(changes, [](const Entry& entry) {
+                                       return entry.values.empty() || has_expiry(entry);
+                                   });
     std::vector<Task> tasks;
     for (Entry& change : changes)
         tasks.push_back({&change, removes == Removes::only_explained && change.values.empty() && !has_history(change)});
@@ -148,6 +152,15 @@ Result<Done> Writer::write(Tasks tasks, Result<Done>& refusal) {
     refusal = Done{};
     const auto equal =
         std::stable_partition(tasks.begin(), tasks.end(), [](const Task* one) { return !one->is_equal; });
+    std::vector<Entry> replaced;
+    for (const Task* task : std::span(tasks.begin(), saves ? equal : tasks.begin())) {
+        const auto is_new = [&](const auto& one) {
+            return known_.insert(kit::hash64(one.value, kit::hash64(task->found.key))).second;
+        };
+        if (std::ranges::count_if(task->found.values, is_new) != 0) replaced.push_back(task->found);
+        std::ranges::for_each(task->wanted->values, is_new);
+    }
+    if (auto saved = link_.host.save(replaced); !saved) return saved;
     if (auto sent = send({tasks.begin(), equal}, &Table::write, refusal); !sent) return sent;
     return send({equal, tasks.end()}, &Table::mark_as_copies, refusal);
 }
@@ -157,7 +170,7 @@ Result<Done> Writer::send(std::span<Task* const> tasks, WriteCall call, Result<D
     std::vector<Entry> entries;
     for (const Task* task : tasks)
         entries.emplace_back(*task->wanted).context = context_to_replace(task->found, link_.target.kind);
-    const auto outcomes = write_persistently(link_, lock_, Side::target, std::move(entries), call);
+    const auto outcomes = write_persistently(link_, &lock_, std::move(entries), call);
     if (!outcomes) return outcomes.failure();
     for (std::size_t i = 0; i < tasks.size(); ++i) {
         tasks[i]->is_done = (*outcomes)[i] && (tasks[i]->is_equal || is_simple(tasks[i]->wanted->values));

@@ -6,6 +6,8 @@
 // requests that cancel each other out.
 #pragma once
 
+#include <unordered_set>
+
 #include "mirror/lock.h"
 
 namespace ashlar::cli::mirror {
@@ -15,9 +17,9 @@ using WriteCall = decltype(&Table::write);
 
 /// Writes entries, and retries transient failures. Unless the table is serial, a retry keeps its request ID, so that a
 /// delayed first attempt cannot become a sibling of the retry. Returns for each entry whether it was acknowledged, or
-/// else why it must be read again. Fails with ERROR_NO_SPACE if the table is full.
-Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries,
-                                    WriteCall call = &Table::write);
+/// else why it must be read again. Fails with ERROR_NO_SPACE if the table is full. It writes to the target under the
+/// mirror's lock, or, without a lock, to the source.
+Result<Outcomes> write_persistently(Link& link, Lock* lock, std::vector<Entry> entries, WriteCall call = &Table::write);
 
 class Writer {
 public:
@@ -29,6 +31,8 @@ public:
     /// Applies changes, each to a different key. An entry without values is a removal. If `removes` forbids the removal
     /// of a key, this returns that key without writing its batch or any later batch.
     Result<std::optional<std::string>> apply(std::vector<Entry> changes, Removes removes);
+
+    bool saves = false;  ///< Passes values to Host::save() before replacing them, unless it has written them.
 
 private:
     struct Task {
@@ -48,6 +52,7 @@ private:
     Link& link_;
     Lock& lock_;
     bool has_dropped_siblings_ = false;
+    std::unordered_set<std::uint64_t> known_;  ///< Hashes of the values that have been saved or written.
 };
 
 }  // namespace ashlar::cli::mirror

@@ -1,5 +1,6 @@
 #include "mirror_model.h"
 
+#include "mirror/promotion.h"
 #include "mirror_model_ports.h"
 
 namespace ashlar::cli::mirror::model {
@@ -20,7 +21,8 @@ World::World(std::uint64_t seed, Bug bug)
       bug_(bug),
       kind_(seed % 2 == 0 ? client::TableKind::serial : client::TableKind::latest_wins),
       has_sound_target_(seed % 3 == 0),
-      is_chained_(seed % 5 == 0) {
+      is_chained_(seed % 5 == 0),
+      has_sound_source_(seed % 7 < 2) {
     source_.state.is_target = is_chained_;
     source_.state.is_reported = target_.state.is_reported = true;
     may_promote_ = chance(4);
@@ -35,7 +37,9 @@ std::optional<Record> World::stored_record() const {
 }
 
 void World::write_at_source(const std::string& key, std::optional<std::string> value, std::int64_t expires_us) {
-    const Cell& cell = source_.cells[key] = {std::move(value), now_us_, expires_us, ++versions_};
+    value ? static_cast<void>(removed_.erase(key)) : static_cast<void>(removed_.insert(key));
+    const Cell& cell =
+        source_.cells[key] = {std::move(value), now_us_ + (fork_ ? source_.skew_us : 0), expires_us, ++versions_};
     history_[key].push_back(cell);
     log_.emplace_back(key, now_us_);
     last_copies_.erase(key);
@@ -84,6 +88,7 @@ void World::run_upstream() {
     deliveries_.push_back(++now_us_);
     Record record;
     record.table = "t";
+    record.target = "source";
     record.generation = 1;
     record.progress.synced_us = now_us_;
     record.progress.is_incomplete = chance(20);
@@ -108,14 +113,12 @@ void World::start_fault(Process& process) {
             ++log_generation_;
             break;
         case 4:
-            std::erase_if(source_.cells, [this](const auto& one) {
-                return !one.second.value && one.second.written_us < now_us_ - 10 * second_us;
-            });
+            purge_tombstones(source_);
             break;
         case 5:
             // While --accept-loss runs, the mirror can notice a further loss only if the source reports a recovery from
             // a lost majority, so inject only that kind of loss.
-            lose_source_data(!accepting_.empty() || chance(2));
+            if (!has_sound_source_) lose_source_data(!accepting_.empty() || chance(2));
             break;
         case 6:
             if (target_.state.is_target && !has_sound_target_) lose_target_data(running_ == 1 && chance(3));
@@ -154,7 +157,120 @@ void World::start_fault(Process& process) {
     }
 }
 
+void World::purge_tombstones(Cluster& cluster) {
+    events["purged tombstone"] += static_cast<int>(std::erase_if(cluster.cells, [&](const auto& one) {
+        return !one.second.value && one.second.written_us < now_us_ + cluster.skew_us - 61 * second_us &&
+               one.second.written_us < now_us_ - 61 * second_us;
+    }));
+}
+
+void World::pause_mirror() {
+    for (int i = 0; i < 10; ++i) {
+        now_us_ += below(20 * second_us);
+        const std::string key = kit::text("k", below(model_keys));
+        if (!last_copies_.contains(key))
+            write_at_source(key, chance(2) ? std::nullopt : std::optional(std::to_string(++versions_)), 0);
+    }
+    purge_tombstones(source_);
+    ++log_generation_;
+}
+
+void World::check_repair(const Cluster& cluster, const std::string& key, const Cell& cell) {
+    const auto old = value_in(cluster, key);
+    if (old && old != cell.value && !saved_.contains({key, *old}))
+        violate(kit::text("the value ", *old, " of ", key, " at the ", &cluster == &source_ ? "source" : "target",
+                          " was destroyed without a saved copy"));
+    if (&cluster != &source_ || !cell.value || !removed_.contains(key)) return;
+    if (is_return_chosen_) return static_cast<void>(++events["chosen return"]);
+    if (cluster.cells.contains(key) || !like_lost_.contains(key)) violate("the removed key " + key + " has returned");
+}
+
+void World::reconcile() {
+    const auto record = stored_record();
+    if (!record) return;
+    std::vector<Step> plan;
+    const auto run = [this](const std::function<Result<Done>(Link&)>& work) {
+        Process process(*this);
+        if (!is_planning_ && has_faults_ && chance(2)) process.calls_left = 3 + below(4);
+        process.accepts = true;  // Keeps a standby from starting.
+        ModelTable source(process, source_), target(process, target_);
+        Link link({source, target, process, process, process});
+        auto done = link.refresh(Side::source);
+        if (done) done = link.refresh(Side::target);
+        return done ? work(link) : done;
+    };
+    is_planning_ = true;
+    const auto planned = run([&](Link& link) -> Result<Done> {
+        const auto found = compare_tables(link, baseline_of(*record, link), [&](const auto& batch) {
+            for (const DifferingKey& key : batch) plan.push_back(step_for(key));
+            return Done{};
+        });
+        return found ? Result<Done>(Done{}) : found.failure();
+    });
+    is_planning_ = false;
+    if (!planned) return;
+    Kinds takes{Kind::lost_write, Kind::lost_removal};
+    for (const Kind kind : {Kind::added, Kind::changed, Kind::surplus})
+        if (chance(3)) takes.add(kind);
+    is_return_chosen_ = chance(3);
+    if (is_return_chosen_) takes |= Kinds{Kind::removed, Kind::missing, Kind::conflict, Kind::undecidable};
+    Repair repair{takes};
+    for (int attempt = 0; attempt < 3 && !run([&](Link& link) { return repair.apply(link, plan); }); ++attempt)
+        ++events["resumed plan"];
+    events["skipped key"] += static_cast<int>(repair.skipped);
+    is_return_chosen_ = false;
+}
+
+std::string World::run_failback() {
+    has_faults_ = is_chained_ = source_.state.is_target = false;
+    for (std::int64_t i = 0; i < model_keys; ++i) write_at_source(kit::text("k", i), kit::text("first ", i), 0);
+    pause_mirror();
+    now_us_ += second_us;
+    if (!run_process(Task::catch_up)) return "the first mirror has failed";
+    const auto mirrored = source_.cells;
+    pause_mirror();
+    Record note = promotion_note({*stored_record()}, [this] {
+        TableState state = target_.state;
+        state.clock_us = ++now_us_;
+        return state;
+    }());
+
+    std::swap(source_, target_);
+    source_.state.is_target = false;
+    target_.state.is_target = true;
+    source_.skew_us = below(30 * second_us);
+    record_.reset();
+    log_.clear();
+    history_.clear();
+    removed_.clear();
+    Record own;
+    own.source = "target";
+    own.target = "source";
+    fork_ = fork_in({note}, own, source_.state);
+    pause_mirror();
+    std::map<std::string, std::optional<std::string>> unmirrored;
+    for (const auto& [key, cell] : target_.cells) {
+        if (mirrored.contains(key) && mirrored.at(key).version == cell.version) continue;
+        like_lost_.insert(key);
+        if (!history_.contains(key)) unmirrored[key] = cell.value;
+        if (cell.value) last_copies_.insert(key);
+    }
+    history_.clear();
+    fork_.value().ended_us = ++now_us_;
+
+    if (!run_process(Task::catch_up) && !run_process(Task::copy_back)) {
+        ++events["conflict in a failback"];
+        accepting_ = stored_record()->stop.id;
+        if (!run_process(Task::accept_loss, accepting_)) violate("the loss was not accepted");
+    }
+    if (!run_process(Task::catch_up)) violate("the reverse mirror did not catch up");
+    for (const auto& [key, value] : unmirrored)
+        if (value_in(source_, key) != value) violate("the last change of " + key + " was not rescued");
+    return violation_;
+}
+
 void World::lose_source_data(bool recovers) {
+    for (std::int64_t i = 0; i < model_keys; ++i) like_lost_.insert(kit::text("k", i));
     ++events[recovers ? "recovery" : "silent loss"];
     ++log_generation_;
     if (recovers) ++source_.state.recoveries;
@@ -180,6 +296,7 @@ void World::lose_source_data(bool recovers) {
             last_copies_.insert(key);
         }
         cells.clear();
+        removed_.erase(key);
     }
 }
 
@@ -228,18 +345,22 @@ void World::check_recovery_point(Time synced) {
 Result<Done> World::run_process(Task task, const std::string& accepted_stop) {
     Process process(*this);
     process.accepts = task == Task::accept_loss && accepted_stop == accepting_;
+    process.task = task;
     ModelTable source(process, source_), target(process, target_);
     Link link({source, target, process, process, process});
-    Plan plan;
-    plan.task = task;
-    plan.accepted_stop = accepted_stop;
-    plan.wait_ms = model_lease_ms / 5;
-    plan.own.table = "t";
-    plan.own.holder = process.new_request_id();
-    plan.own.lease_ms = model_lease_ms;
-    if (is_chained_ && bug_ != Bug::hides_upstream) plan.own.progress.upstream_term = source_.state.term;
+    Job job;
+    job.task = task;
+    job.accepted_stop = accepted_stop;
+    job.wait_ms = model_lease_ms / 5;
+    job.own.table = "t";
+    job.own.source = fork_ ? "target" : "source";
+    job.own.target = fork_ ? "source" : "target";
+    job.own.fork = fork_;
+    job.own.holder = process.new_request_id();
+    job.own.lease_ms = model_lease_ms;
+    if (is_chained_ && bug_ != Bug::hides_upstream) job.own.progress.upstream_term = source_.state.term;
     ++running_;
-    auto done = run_mirror(link, plan);
+    auto done = run_mirror(link, job);
     --running_;
     return done;
 }
@@ -247,11 +368,9 @@ Result<Done> World::run_process(Task task, const std::string& accepted_stop) {
 void World::decide_about_stop() {
     ++events["stop"];
     if (!has_faults_ || chance(2)) (void)run_process(Task::copy_back);
+    if (chance(2)) reconcile();
     const auto record = stored_record();
     if (!record || record->stop.reason.empty() || target_.state.is_promoted) return;
-    for (const std::string& key : last_copies_)
-        if (!has_faults_ && !source_.cells.contains(key) && value_in(target_, key))
-            violate(key + " was not copied back");
     ++events["accepted loss"];
     accepting_ = record->stop.id;
     (void)run_process(Task::accept_loss, record->stop.id);
@@ -259,7 +378,7 @@ void World::decide_about_stop() {
     // Lose more data and repeat the same --accept-loss command, as a service manager would after a restart. The command
     // must not accept the new loss as well.
     const auto after = stored_record();
-    if (!has_faults_ || !after || after->stop.id == record->stop.id) return;
+    if (!has_faults_ || !after || after->stop.id == record->stop.id || has_sound_source_) return;
     lose_source_data(true);
     (void)run_process(Task::accept_loss, record->stop.id);
 }
@@ -270,6 +389,8 @@ std::string World::run() {
     for (int round = 0; round < 12 && violation_.empty(); ++round) {
         (void)run_process(chance(6) && !has_sound_target_ ? Task::check : Task::follow);
         if (is_stopped() && chance(2)) decide_about_stop();
+        if (!is_chained_ && chance(6)) pause_mirror();
+        if (!is_chained_ && chance(6)) reconcile();
     }
     has_faults_ = false;
     source_.skew_us = target_.skew_us = 0;

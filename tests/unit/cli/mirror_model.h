@@ -2,7 +2,8 @@
 //
 // During each call that the mirror makes, time passes, an application writes and faults may begin. The model checks
 // that the reported recovery point is correct, that the mirror keeps data which survives only at the target, and that
-// it never writes to a promoted table.
+// it never writes to a promoted table. For reconciliation plans and their short forms, it checks that no value is
+// destroyed without a saved copy, and that no removed key returns unless the operator chose that.
 #pragma once
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 #include <set>
 
 #include "mirror/mirror.h"
+#include "mirror/repair.h"
 
 namespace ashlar::cli::mirror::model {
 
@@ -27,6 +29,9 @@ enum class Bug : std::uint8_t {
     hides_connections,
     hides_removals,
     hides_upstream,
+    saves_nothing,
+    hides_source_tombstones,
+    backdates_removals,
 };
 
 struct Cell {
@@ -51,6 +56,8 @@ public:
 
     /// Runs mirrors under faults, then ends the faults. Returns the first violation, or an empty string.
     std::string run();
+    /// Fails over, lets both tables change, and fails back. Returns the first violation, or an empty string.
+    std::string run_failback();
 
     /// How often each kind of event has occurred.
     std::map<std::string, int> events;
@@ -71,6 +78,13 @@ private:
     void check_recovery_point(Time synced);
     Result<Done> run_process(Task task, const std::string& accepted_stop = "");
     void decide_about_stop();
+    /// Makes a plan, and applies random kinds of it while the application writes and faults occur.
+    void reconcile();
+    /// Lets the application write for some minutes without a mirror, after which the feed has to begin a snapshot.
+    void pause_mirror();
+    void purge_tombstones(Cluster& cluster);
+    /// Checks a write that a plan or one of its short forms is about to make.
+    void check_repair(const Cluster& cluster, const std::string& key, const Cell& cell);
     std::optional<Record> stored_record() const;
     void violate(const std::string& what);
     bool chance(std::uint64_t one_in) { return random_() % one_in == 0; }
@@ -108,6 +122,15 @@ private:
     /// The ID of the loss that stopped the mirror, while an operator is accepting that loss with --accept-loss.
     std::string accepting_;
     std::string violation_;
+
+    const bool has_sound_source_;
+    std::optional<Fork> fork_;
+    std::set<std::pair<std::string, std::string>> saved_;  ///< The keys and values that were passed to Host::save().
+    std::set<std::string> removed_;  ///< The keys that the application has removed from the source.
+    /// The keys that may return once their tombstones are purged, because nothing then tells them from lost keys.
+    std::set<std::string> like_lost_;
+    bool is_planning_ = false;
+    bool is_return_chosen_ = false;  ///< The operator is taking a kind of difference that brings keys back.
 };
 
 }  // namespace ashlar::cli::mirror::model

@@ -49,13 +49,18 @@ public:
         const auto found = cluster.cells.find(key);
         if (found == cluster.cells.end()) {
             if (world.bug_ == Bug::invents_tombstones && &cluster == &world.source_)
-                out.context = context_with(INT64_MAX);
+                out.context = context_with(out.removed_us = world.now_us_);
             return out;
         }
         const Cell& cell = found->second;
         if (world.bug_ == Bug::hides_removals && &cluster == &world.target_ && !cell.value) return out;
+        const bool is_removal_at_source = &cluster == &world.source_ && !cell.value;
+        if (world.bug_ == Bug::hides_source_tombstones && is_removal_at_source) return out;
         out.context = context_with(cell.version);
-        if (!cell.value || (cell.expires_us != 0 && cell.expires_us <= clock_us)) return out;
+        if (!cell.value || (cell.expires_us != 0 && cell.expires_us <= clock_us)) {
+            out.removed_us = world.bug_ == Bug::backdates_removals && is_removal_at_source ? 1 : cell.written_us;
+            return out;
+        }
         thrift::VersionValue& version = out.values.emplace_back();
         version.value = *cell.value;
         version.written_us = cell.written_us;
@@ -73,6 +78,12 @@ public:
     bool is_interrupted() override { return calls_left <= 0; }
     std::string new_request_id() override { return std::to_string(1'000'000'000'000'000 + ++world.versions_); }
     void remark(const std::string&) override {}
+    Result<Done> save(std::span<const Entry> entries) override {
+        for (const Entry& entry : entries)
+            if (world.bug_ != Bug::saves_nothing && !entry.values.empty() && !is_killed)
+                world.saved_.emplace(entry.key, entry.values.front().value);
+        return Done{};
+    }
     void report(const Status& status) override {
         if (status.synced && !is_killed) world.check_recovery_point(*status.synced);
     }
@@ -116,6 +127,8 @@ public:
             if (page.snapshot_ends) after = "~";
         }
         for (const std::string& key : keys) page.changes.push_back(entry_of(world.source_, key, world.now_us_));
+        for (const auto& change : page.changes)
+            if (!change.values.empty()) delivered.insert(change.values.front().value);
         page.caught_up = after == "~" && read == world.log_.size();
         if (read < world.log_.size()) page.lag_us = world.now_us_ - world.log_[read].second + 1;
         page.position = kit::text(world.log_generation_, " ", read, " ", after);
@@ -153,6 +166,8 @@ public:
     std::int64_t calls_left;  ///< The number of calls until the process is interrupted or killed.
     bool is_killed = false;
     bool accepts = false;
+    std::optional<Task> task;         ///< Not set if the process makes or applies a plan.
+    std::set<std::string> delivered;  ///< The values that the feed has passed to this process.
 };
 
 class World::ModelTable final : public Table {
@@ -177,12 +192,15 @@ public:
         return out;
     }
 
-    Result<KeyPage> list(const std::optional<std::string>& page) override {
+    Result<Page> list(const std::optional<std::string>& page, bool with_hashes) override {
         if (auto reached = process_.reach(cluster_); !reached) return reached.failure();
-        KeyPage out;
+        Page out;
         auto at = cluster_.cells.upper_bound(page.value_or(""));
-        for (; at != cluster_.cells.end() && out.keys.size() < 10; ++at)
-            if (at->second.value) out.keys.push_back(at->first);
+        for (; at != cluster_.cells.end() && out.keys.size() < 10; ++at) {
+            if (!at->second.value) continue;
+            out.keys.push_back(at->first);
+            if (with_hashes) out.hashes.push_back(hash_of(process_.entry_of(cluster_, at->first, 0).values));
+        }
         if (at != cluster_.cells.end()) out.next = out.keys.back();
         return out;
     }
@@ -227,6 +245,13 @@ private:
         }
         if (cell.expires_us != 0 && cell.expires_us <= clock_us())
             return refusal_with(client::api.ERROR_INVALID_REQUEST, client::api.REASON_ALREADY_EXPIRED);
+        if (world_.is_planning_) world_.violate("making a plan has changed a table");
+        if (&cluster_ == &world_.target_ && process_.task.value_or(Task::copy_back) == Task::copy_back)
+            world_.violate("a rescue has written to the table that it rescues from");
+        // --accept-loss need not save a value that it has seen at the source, where the application has replaced it.
+        const bool needs_copy = !found.values.empty() && !process_.delivered.contains(found.values.front().value);
+        if (!fence || (process_.task == Task::accept_loss && needs_copy))
+            world_.check_repair(cluster_, entry.key, cell);
         if (!fence) {
             ++world_.events["copied back"];
             world_.write_at_source(entry.key, cell.value, cell.expires_us);

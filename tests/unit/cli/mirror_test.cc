@@ -5,7 +5,6 @@
 #include <cstdlib>
 
 #include "kit/context.h"
-#include "mirror/audit.h"
 #include "mirror/crdts.h"
 #include "mirror_model_ports.h"
 
@@ -23,17 +22,44 @@ TEST(MirrorModel, NeverOverwritesTheOnlyCopyOfLostDataAndReportsACorrectRecovery
         EXPECT_EQ(world.run(), "") << "seed " << seed;
         for (const auto& [name, count] : world.events) events[name] += count;
     }
-    for (const char* name :
-         {"accepted loss", "copied back", "emptied target", "lost removal", "lost target node", "promotion", "recovery",
-          "recovery point", "reverted target", "silent loss", "stop", "takeover", "wrong clock", "dead upstream mirror",
-          "promoted source", "recovery point of a chain"})
+    for (const char* name : {"accepted loss",
+                             "copied back",
+                             "emptied target",
+                             "lost removal",
+                             "lost target node",
+                             "promotion",
+                             "recovery",
+                             "recovery point",
+                             "reverted target",
+                             "silent loss",
+                             "stop",
+                             "takeover",
+                             "wrong clock",
+                             "dead upstream mirror",
+                             "promoted source",
+                             "recovery point of a chain",
+                             "purged tombstone",
+                             "chosen return",
+                             "resumed plan",
+                             "skipped key"})
         EXPECT_GT(events[name], 10) << name;
+}
+
+TEST(MirrorModel, AFailbackRescuesEveryUnmirroredChangeAndBringsNoRemovedKeyBack) {
+    int conflicts = 0;
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+        World world(seed, Bug::none);
+        EXPECT_EQ(world.run_failback(), "") << "seed " << seed;
+        conflicts += world.events["conflict in a failback"];
+    }
+    EXPECT_GT(conflicts, 10);
 }
 
 TEST(MirrorModel, TheSimulationDetectsEachInjectedBug) {
     for (const Bug bug : {Bug::ignores_leases, Bug::ignores_promotions, Bug::is_always_caught_up, Bug::hides_recoveries,
                           Bug::invents_tombstones, Bug::hides_clocks, Bug::hides_lost_nodes, Bug::hides_connections,
-                          Bug::hides_removals, Bug::hides_upstream}) {
+                          Bug::hides_removals, Bug::hides_upstream, Bug::saves_nothing, Bug::hides_source_tombstones,
+                          Bug::backdates_removals}) {
         std::uint64_t seed = 1;
         while (seed <= 1000 && World(seed, bug).run().empty()) ++seed;
         EXPECT_LE(seed, 1000u) << "bug " << static_cast<int>(bug);
@@ -49,44 +75,64 @@ Entry entry_with(const std::string& value, std::int64_t written_s, const char* k
     return out;
 }
 
+Entry removed_at(std::int64_t removed_s) {
+    Entry out;
+    out.context = model::context_with(1);
+    out.removed_us = removed_s * 1'000'000;
+    return out;
+}
+
+const Entry no_trace;
+/// The recovery point is at 100 s, and the source's clock shows 200 s.
+const Baseline mirrored{100'000'000, {}, true, false, false, 200'000'000};
+/// The recovery point was at 100 s, the promotion at 110 s, and the reverse mirror began at 150 s.
+const Baseline failback{110'000'000, Fork{110'000'000, 100'000'000, 150'000'000}, true, true, false, 200'000'000};
+
+std::string kind_of(const Baseline& baseline, const Entry& source, const Entry& target) {
+    return name_of(difference_of(source, target, baseline).kind);
+}
+
 TEST(MirrorDifference, DistinguishesDataLossAtTheSourceFromNewWrites) {
-    const Baseline until_100_s{200'000'000, 0, 100'000'000};
-    const auto judge = [&](const Entry& source, const Entry& target) {
-        return difference_of(source, target, until_100_s);
-    };
-    Entry unknown, removed, expiring = entry_with("a", 50);
-    unknown.context = model::context_of_nothing();
-    removed.context = model::context_with(1);
+    const Entry copy = entry_with("a", 50);
+    EXPECT_EQ(kind_of(mirrored, no_trace, copy), "missing");
+    EXPECT_EQ(kind_of(mirrored, removed_at(150), copy), "removed");
+    EXPECT_EQ(kind_of(mirrored, removed_at(40), copy), "lost-write");
+    EXPECT_EQ(kind_of(mirrored, entry_with("b", 40), copy), "lost-write");
+    EXPECT_EQ(kind_of(mirrored, entry_with("b", 60), copy), "changed");
+    EXPECT_EQ(kind_of(mirrored, entry_with("b", 150), copy), "changed");
+    EXPECT_EQ(kind_of(mirrored, entry_with("b", 150), removed_at(50)), "new");
+    EXPECT_EQ(kind_of(mirrored, entry_with("b", 40), removed_at(50)), "lost-removal");
+    EXPECT_EQ(kind_of(mirrored, entry_with("b", 40), no_trace), "surplus");
+    EXPECT_EQ(kind_of(mirrored, entry_with("1", 150, "counter"), entry_with("70", 50, "counter")), "undecidable");
+    EXPECT_EQ(kind_of(mirrored, entry_with("71", 150, "counter"), entry_with("70", 50, "counter")), "changed");
+
+    Entry expiring = copy;
     expiring.values.front().__set_expires_us(210'000'000);
-    EXPECT_EQ(judge(unknown, entry_with("a", 50)), Difference::lost);
-    EXPECT_EQ(judge(removed, entry_with("a", 50)), Difference::removed);
-    EXPECT_EQ(judge(unknown, expiring), Difference::harmless);
-    EXPECT_EQ(judge(entry_with("a", 40), entry_with("a", 50)), Difference::harmless);
-    EXPECT_EQ(judge(entry_with("b", 40), entry_with("a", 50)), Difference::older);
-    EXPECT_EQ(judge(entry_with("b", 150), entry_with("a", 50)), Difference::rewritten);
-    EXPECT_EQ(judge(entry_with("1", 150, "counter"), entry_with("70", 50, "counter")), Difference::shrunk);
-    EXPECT_EQ(judge(entry_with("71", 150, "counter"), entry_with("70", 50, "counter")), Difference::rewritten);
+    EXPECT_FALSE(difference_of(no_trace, expiring, mirrored).overwrites);
+    EXPECT_FALSE(difference_of(removed_at(150), copy, mirrored).is_inferred);
+    EXPECT_TRUE(difference_of(removed_at(0), copy, mirrored).is_inferred);
 }
 
 TEST(MirrorDifference, AFailbackReportsConflictsOnlyForWritesThatMayNotHaveBeenMirrored) {
-    // The recovery point was at 100 s, the promotion at 110 s, and the reverse mirror began at 150 s.
-    const Baseline failback{200'000'000, 0, 150'000'000, Fork{110'000'000, 100'000'000, 150'000'000}};
-    const auto judge = [&](const Entry& source, const Entry& target) {
-        return difference_of(source, target, failback);
-    };
-    Entry removed;
-    removed.context = model::context_with(1);
-    EXPECT_EQ(judge(entry_with("new", 120), entry_with("copied", 99)), Difference::harmless);
-    EXPECT_EQ(judge(entry_with("newer", 170), entry_with("new", 160)), Difference::harmless);
-    EXPECT_EQ(judge(entry_with("new", 120), entry_with("paid", 101)), Difference::contested);
-    EXPECT_EQ(judge(entry_with("new", 120), entry_with("paid", 130)), Difference::contested);
-    EXPECT_EQ(judge(entry_with("copied late", 105), entry_with("paid", 101)), Difference::older);
-    EXPECT_EQ(judge(removed, entry_with("copied", 99)), Difference::removed);
-    EXPECT_EQ(judge(removed, entry_with("paid", 101)), Difference::recreated);
-    EXPECT_EQ(judge(entry_with("[1]", 95, "set"), entry_with("[1,2]", 90, "set")), Difference::harmless);
-    EXPECT_EQ(judge(entry_with("[1,2]", 95, "set"), entry_with("[1]", 90, "set")), Difference::shrunk);
-    EXPECT_TRUE(is_revived(entry_with("copied", 95), failback));
-    EXPECT_FALSE(is_revived(entry_with("new", 120), failback));
+    EXPECT_EQ(kind_of(failback, entry_with("new", 120), entry_with("copied", 99)), "changed");
+    EXPECT_EQ(kind_of(failback, entry_with("newer", 170), entry_with("new", 160)), "changed");
+    EXPECT_EQ(kind_of(failback, entry_with("new", 120), entry_with("paid", 101)), "conflict");
+    EXPECT_EQ(kind_of(failback, entry_with("new", 120), removed_at(101)), "conflict");
+    EXPECT_EQ(kind_of(failback, removed_at(120), entry_with("paid", 101)), "conflict");
+    EXPECT_EQ(kind_of(failback, entry_with("copied late", 105), entry_with("paid", 101)), "lost-write");
+    EXPECT_EQ(kind_of(failback, no_trace, entry_with("paid", 101)), "lost-write");
+    EXPECT_EQ(kind_of(failback, entry_with("copied", 95), removed_at(101)), "lost-removal");
+    EXPECT_EQ(kind_of(failback, removed_at(120), entry_with("copied", 99)), "removed");
+    EXPECT_EQ(kind_of(failback, no_trace, entry_with("copied", 99)), "removed");
+    EXPECT_EQ(kind_of(failback, entry_with("copied", 95), entry_with("rolled back", 20)), "undecidable");
+    EXPECT_EQ(kind_of(failback, entry_with("[1]", 95, "set"), entry_with("[1,2]", 90, "set")), "changed");
+    EXPECT_EQ(kind_of(failback, entry_with("[1,2]", 95, "set"), entry_with("[1]", 90, "set")), "undecidable");
+}
+
+TEST(MirrorDifference, EveryDifferenceFromABackupIsAChangeOfTheTable) {
+    EXPECT_EQ(kind_of({}, no_trace, entry_with("a", 50)), "removed");
+    EXPECT_EQ(kind_of({}, entry_with("a", 40), no_trace), "new");
+    EXPECT_EQ(kind_of({}, entry_with("1", 40, "counter"), entry_with("70", 50, "counter")), "changed");
 }
 
 /// Returns a CRDT entry that was written at `written_s` by operation 5 of node 9. `last` is the entry's vector clock,
@@ -103,25 +149,24 @@ Entry crdt_with(const char* kind, const std::string& value, std::int64_t written
 }
 
 TEST(MirrorDifference, AnOlderCrdtIsReportedAsRolledBackOnlyIfItsTimestampDatesItsLastOperation) {
-    const Baseline until_100_s{200'000'000, 0, 100'000'000};
     for (const char* kind : {"counter", "set", "map"}) {
         const Entry copy = crdt_with(kind, "7", 50);
-        EXPECT_EQ(difference_of(crdt_with(kind, "5", 40), copy, until_100_s), Difference::older);
-        EXPECT_EQ(difference_of(crdt_with(kind, "5", 40, {{9, 6}}), copy, until_100_s), Difference::shrunk);
-        EXPECT_EQ(difference_of(crdt_with(kind, "9", 40, {{2, 1}, {9, 5}}), copy, until_100_s), Difference::shrunk);
-        EXPECT_EQ(difference_of(crdt_with(kind, "5", 40), entry_with("7", 50), until_100_s), Difference::shrunk);
+        EXPECT_EQ(kind_of(mirrored, crdt_with(kind, "5", 40), copy), "lost-write");
+        EXPECT_EQ(kind_of(mirrored, crdt_with(kind, "5", 40, {{9, 6}}), copy), "undecidable");
+        EXPECT_EQ(kind_of(mirrored, crdt_with(kind, "9", 40, {{2, 1}, {9, 5}}), copy), "undecidable");
+        EXPECT_EQ(kind_of(mirrored, crdt_with(kind, "5", 40), entry_with("7", 50)), "undecidable");
     }
 }
 
 TEST(MirrorDifference, AFailbackDoesNotTrustTheWriteTimeOfACrdtWithSeveralWriters) {
-    Baseline failback{200'000'000, 0, 150'000'000, Fork{110'000'000, 100'000'000, 150'000'000}};
     const Entry counter = crdt_with("counter", "7", 90, {{2, 1}, {9, 5}});
     const Entry set = crdt_with("set", R"(["a","b"])", 90, {{2, 1}, {9, 5}});
-    EXPECT_EQ(difference_of(crdt_with("counter", "8", 120), counter, failback), Difference::contested);
-    EXPECT_EQ(difference_of(crdt_with("set", R"(["a","c"])", 120), set, failback), Difference::contested);
-    EXPECT_EQ(difference_of(crdt_with("set", R"(["a","b","c"])", 120), set, failback), Difference::harmless);
-    failback.fork->is_lossless = true;
-    EXPECT_EQ(difference_of(crdt_with("counter", "8", 120), counter, failback), Difference::harmless);
+    EXPECT_EQ(kind_of(failback, crdt_with("counter", "8", 120), counter), "undecidable");
+    EXPECT_EQ(kind_of(failback, crdt_with("set", R"(["a","c"])", 120), set), "undecidable");
+    EXPECT_EQ(kind_of(failback, crdt_with("set", R"(["a","b","c"])", 120), set), "changed");
+    Baseline switchover = failback;
+    switchover.fork->is_lossless = true;
+    EXPECT_EQ(kind_of(switchover, crdt_with("counter", "8", 120), counter), "changed");
 }
 
 TEST(MirrorCrdts, ComparingTwoMapsYieldsOnlyTheMissingFieldsAndElements) {
@@ -143,33 +188,22 @@ TEST(MirrorDifference, ALostTtlExtensionCountsAsARollbackOfTheValue) {
     Entry brief = entry_with("a", 40), touched = entry_with("a", 50);
     brief.values.front().__set_expires_us(210'000'000);
     touched.values.front().__set_expires_us(900'000'000);
-    const Baseline baseline{200'000'000, 0, 100'000'000};
-    EXPECT_EQ(difference_of(brief, touched, baseline), Difference::older);
-    EXPECT_EQ(difference_of(touched, brief, baseline), Difference::harmless);
-
-    touched.context = model::context_with(7);
-    std::vector<Witness> witnesses;
-    note_witnesses(witnesses, {&touched, 1}, false, 100'000'000);
-    Entry expired;
-    expired.context = touched.context;
-    EXPECT_TRUE(has_gone_back(witnesses.at(0), expired, client::TableKind::latest_wins, 300'000'000));
-    EXPECT_FALSE(has_gone_back(witnesses.at(0), expired, client::TableKind::latest_wins, 900'000'000));
+    EXPECT_EQ(kind_of(mirrored, brief, touched), "lost-write");
+    EXPECT_EQ(kind_of(mirrored, removed_at(40), touched), "lost-write");
+    EXPECT_FALSE(difference_of(touched, brief, mirrored).overwrites);
 }
 
-TEST(MirrorAudit, AcceptingADataLossPermitsLaterWritesButNotAFurtherLoss) {
-    const auto with = [](Difference difference, int count) {
+TEST(MirrorAudit, AcceptingADataLossPermitsLaterWritesAndRemovalsButNotAFurtherLoss) {
+    const auto with = [](std::initializer_list<std::pair<Kind, int>> counts) {
         Findings out;
-        out.keys = 500;
-        out.add(Difference::lost, "k");
-        for (int i = 0; i < count; ++i) out.add(difference, "k");
+        for (const auto& [kind, count] : counts) out.counts[static_cast<std::size_t>(kind)] = count;
         return out;
     };
-    const auto told = with(Difference::older, 1).counts();
-    EXPECT_FALSE(with(Difference::older, 1).exceed(told));
-    EXPECT_FALSE(with(Difference::rewritten, 499).exceed(told));
-    EXPECT_FALSE(with(Difference::removed, 50).exceed(told));
-    EXPECT_TRUE(with(Difference::removed, 51).exceed(told));
-    for (const Difference loss : {Difference::lost, Difference::revived}) EXPECT_TRUE(with(loss, 1).exceed(told));
+    const auto told = with({{Kind::missing, 5}, {Kind::lost_write, 1}}).counts;
+    EXPECT_FALSE(with({{Kind::missing, 5}, {Kind::changed, 499}, {Kind::removed, 499}}).exceed(told));
+    EXPECT_FALSE(with({{Kind::missing, 400}, {Kind::removed, 20}}).exceed(told));
+    EXPECT_TRUE(with({{Kind::missing, 6}}).exceed(told));
+    EXPECT_TRUE(with({{Kind::lost_write, 1}, {Kind::lost_removal, 1}}).exceed(told));
 }
 
 }  // namespace

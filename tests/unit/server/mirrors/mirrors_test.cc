@@ -1,7 +1,7 @@
 // Tests who may write to a mirror's target table, and how the table's lag is computed from the progress records.
 #include <gtest/gtest.h>
 
-#include "clients/cli/mirror/context.h"
+#include "clients/cli/connection/context.h"
 #include "kit/copy_id.h"
 #include "request/admin/mirror_role.h"
 #include "request/versions/client_context.h"
@@ -143,7 +143,7 @@ TEST(MirrorLag, IncludesTheLagOfUpstreamMirrors) {
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 98, 1, ",\"upstream_unknown\":true")}), -1);
 }
 
-TEST(MirrorContext, TheMirrorDecodesTheCausalContextsThatANodeEncodes) {
+TEST(MirrorContext, TheCommandDecodesTheCausalContextsThatANodeEncodes) {
     const Dot dot{{NodeId{7}, 1, 0}, 5};
     kit::CausalContext written;
     written.add(dot);
@@ -151,7 +151,7 @@ TEST(MirrorContext, TheMirrorDecodesTheCausalContextsThatANodeEncodes) {
         for (const std::int64_t stamp_us : {0, 99}) {
             Bytes context;
             request::wrap_context({TableId{0x64636261}, 0x68676665, "key"}, {causal, WallTime{stamp_us}}, context);
-            const auto opened = cli::mirror::opened_context(context);
+            const auto opened = cli::opened_context(context);
             ASSERT_TRUE(opened);
             const bool is_written = !request::saw_nothing(causal);
             EXPECT_EQ(opened->has_history(), is_written || stamp_us != 0);
@@ -162,7 +162,13 @@ TEST(MirrorContext, TheMirrorDecodesTheCausalContextsThatANodeEncodes) {
         }
     }
     for (const View damaged : {"", "\3short", "-a context of an unknown format-"})
-        EXPECT_FALSE(cli::mirror::opened_context(damaged));
+        EXPECT_FALSE(cli::opened_context(damaged));
+}
+
+TEST(MirrorLag, AMirrorThatIsFarBehindOrIncompleteIsAProblem) {
+    EXPECT_EQ(mirror_problem({"t", seconds(60)}), "");
+    EXPECT_NE(mirror_problem({"t", seconds(70)}).find("behind"), std::string::npos);
+    EXPECT_NE(mirror_problem({"t", {}}).find("not completed"), std::string::npos);
 }
 
 TEST(MirrorLag, ReportsAStoppedMirrorAndRejectsMalformedProgressRecords) {

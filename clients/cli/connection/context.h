@@ -1,4 +1,5 @@
-// Reads the causal contexts that nodes give to clients. Only this file of the mirror knows their format, which
+// Reads the causal contexts that nodes give to clients, for the facts that older nodes do not report in any other way,
+// and for the writers of a key, which no node does. Only this file of the command knows their format, which
 // client_context.h in the kernel describes. tests/unit/server/mirrors checks it against the real encoder.
 #pragma once
 
@@ -6,7 +7,7 @@
 
 #include "kit/context.h"
 
-namespace ashlar::cli::mirror {
+namespace ashlar::cli {
 
 /// The decoded fields of a causal context. The views point into the encoded bytes.
 struct OpenedContext {
@@ -50,4 +51,14 @@ inline std::optional<OpenedContext> opened_context(View context) {
     return out;
 }
 
-}  // namespace ashlar::cli::mirror
+inline bool shows_history(View context) {
+    const auto opened = opened_context(context);
+    return opened && opened->has_history();
+}
+
+inline std::vector<Dot> last_dots_in(View context) {
+    const auto opened = opened_context(context);
+    return opened ? opened->last_dots() : std::vector<Dot>();
+}
+
+}  // namespace ashlar::cli

@@ -1,0 +1,98 @@
+#include "mirror/repair.h"
+
+#include "mirror/crdts.h"
+#include "mirror/writer.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+std::uint64_t dated_hash_of(const Entry& entry) {
+    std::uint64_t out = hash_of(entry.values);
+    for (const thrift::VersionValue& version : entry.values) out += static_cast<std::uint64_t>(version.written_us);
+    return out;
+}
+
+/// Returns the time of the key's tombstone, or 0 if it has none. An undated tombstone counts as very old.
+std::int64_t tombstone_us(const Entry& entry) {
+    return entry.values.empty() && has_history(entry) ? std::max<std::int64_t>(entry.removed_us, 1) : 0;
+}
+
+/// Returns the write that carries out a step, or nothing if none is needed.
+std::optional<Entry> write_for(const Link& link, Entry wanted, const Entry& found, bool merges) {
+    if (merges) {
+        const auto gap = gap_between(found, wanted);
+        if (!gap || gap->missing.empty()) return std::nullopt;
+        // Without a causal context, the write only adds the missing elements and removes nothing.
+        wanted.context.clear();
+        wanted.values.front().value = gap->missing;
+        return wanted;
+    }
+    const bool is_removal = wanted.values.empty();
+    fit_to_table(wanted.values, link.source.kind, link.state(Side::source).clock_us);
+    if (wanted.values.empty() != is_removal || is_mirrored(wanted.values, found.values)) return std::nullopt;
+    wanted.context = context_to_replace(found, link.source.kind);
+    return wanted;
+}
+
+Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repair) {
+    const auto skip = [&repair](const std::string& key) {
+        ++repair.skipped;
+        repair.on_skipped(key);
+    };
+    std::vector<std::string> keys;
+    for (const Step& step : steps) keys.push_back(step.wanted.key);
+    const auto found = link.read(Side::source, keys);
+    if (!found) return found.failure();
+    std::vector<Entry> writes, replaced;
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+        const Entry& now = (*found)[i];
+        auto write = write_for(link, steps[i].wanted, now, !repair.takes.has(steps[i].kind));
+        if (!write) {
+            ++repair.unchanged;
+        } else if (dated_hash_of(now) != steps[i].seen_hash || tombstone_us(now) > steps[i].seen_removed_us) {
+            skip(keys[i]);
+        } else {
+            writes.push_back(std::move(*write));
+            replaced.push_back(now);
+        }
+    }
+    if (writes.empty()) return Done{};
+    if (auto saved = link.host.save(replaced); !saved) return saved;
+    const auto outcomes = write_persistently(link, nullptr, writes);
+    if (!outcomes) return outcomes.failure();
+    for (std::size_t i = 0; i < writes.size(); ++i) {
+        if (!(*outcomes)[i]) {
+            // The retry of a conditional write is refused if its first attempt was applied.
+            const auto after = link.read(Side::source, {&writes[i].key, 1});
+            if (!after) return after.failure();
+            if (!is_mirrored(writes[i].values, after->front().values)) {
+                skip(writes[i].key);
+                continue;
+            }
+        }
+        ++(writes[i].values.empty() ? repair.removed : repair.written);
+    }
+    return Done{};
+}
+
+}  // namespace
+
+Step step_for(const DifferingKey& key) {
+    return {key.difference.kind, key.difference.reason, key.target, dated_hash_of(key.source),
+            tombstone_us(key.source)};
+}
+
+Result<Done> Repair::apply(Link& link, std::vector<Step> steps) {
+    std::erase_if(steps, [this](const Step& step) {
+        return !takes.has(step.kind) && !(merges.has(step.kind) && gap_between(step.wanted, step.wanted));
+    });
+    for (std::span rest(steps); !rest.empty();) {
+        if (link.host.is_interrupted()) return failed("interrupted");
+        const std::size_t size = std::min(rest.size(), link.source.batch_max);
+        if (auto done = repair_batch(link, rest.first(size), *this); !done) return done;
+        rest = rest.subspan(size);
+    }
+    return Done{};
+}
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,45 @@
+// Gives keys of the source the state that a comparison found at the target. It never writes to the target.
+//
+// A key is written only if it is still as the comparison saw it, and its values are saved first. A key that already has
+// the wanted state is left alone, so applying the same steps again resumes an interrupted repair.
+#pragma once
+
+#include <bitset>
+
+#include "mirror/comparison.h"
+
+namespace ashlar::cli::mirror {
+
+/// One key of a plan.
+struct Step {
+    Kind kind = Kind::undecidable;
+    std::string reason;
+    Entry wanted;  ///< The key, and the target's values.
+    /// The source's state: a hash of its values and their write times, and the time of its tombstone.
+    std::uint64_t seen_hash = 0;
+    std::int64_t seen_removed_us = 0;
+};
+
+Step step_for(const DifferingKey& key);
+
+struct Kinds : std::bitset<kind_names.size()> {
+    Kinds(std::initializer_list<Kind> kinds = {}) {
+        for (const Kind kind : kinds) add(kind);
+    }
+    void add(Kind kind) { set(static_cast<std::size_t>(kind)); }
+    bool has(Kind kind) const { return test(static_cast<std::size_t>(kind)); }
+};
+
+struct Repair {
+    /// Applies those steps that have one of the chosen kinds.
+    Result<Done> apply(Link& link, std::vector<Step> steps);
+
+    Kinds takes = {};   ///< These keys get the target's state.
+    Kinds merges = {};  ///< Of these, the sets and maps get the elements that only the target has.
+    std::function<void(const std::string& key)> on_skipped = [](const std::string&) {};
+    std::int64_t written = 0, removed = 0;
+    std::int64_t unchanged = 0;  ///< Keys that needed no write, or whose values at the target have expired meanwhile.
+    std::int64_t skipped = 0;    ///< Keys that have changed since the comparison.
+};
+
+}  // namespace ashlar::cli::mirror

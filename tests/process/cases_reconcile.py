@@ -1,0 +1,258 @@
+"""`ashlar reconcile`, and the situations of docs/disaster_recovery.md in which an operator needs it."""
+
+import json
+import os
+import shutil
+import subprocess
+import time
+
+from cases_disaster_recovery import REPORTS, TwoSites, commands_under, kinds_in, stop_id
+from cases_feed import fill
+from cases_mirror import into, is_following
+from followers import Background, Churn, cli_of, exported, ok
+from harness import ASHLAR, wait_until
+
+
+class Plans(TwoSites):
+    def plan(self, table, *more):
+        """Makes a plan, by default with the other site as the copy, and returns the kinds that it has found."""
+        self.file = self.workspace.file("plan")
+        made = json.loads(ok(self.source, "reconcile", "plan", table, *(more or ("--copy", self.west.endpoint)), "-o", self.file, "--json"))
+        return {kind: count for kind, count in made["kinds"].items() if count}
+
+    def apply(self, *more, code=0):
+        done = self.source("reconcile", "apply", self.file, *more)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return (done.stdout + done.stderr).decode()
+
+    def restore_as(self, table, copy):
+        place = self.workspace.file("backups")
+        ok(self.source, "backup", "create", "--to", place)
+        ok(self.source, "backup", "restore", "--from", place, "-t", table, "--into", copy)
+
+
+class BadDeployment(Plans):
+    def test_a_paused_mirror_is_never_overwritten_by_a_rescue_and_can_undo_the_damage(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        self.run_all(self.source, "t", "put changed good", "put gone good", "put kept good")
+        self.mirror("t")
+        good = exported(self.target, "t")
+        self.run_all(self.source, "t", "put changed bad", "remove gone", "put junk bad")
+        self.assertIn("ashlar reconcile plan t", self.mirror("t", "--copy-back", code=6))
+        self.assertEqual(self.plan("t"), {"new": 1, "changed": 1, "removed": 1})
+        self.assertRegex(ok(self.source, "reconcile", "list", self.file, "--kind", "removed"), "^removed\tgone\t.*tombstone.*\n$")
+        self.assertIn("1 written, 0 removed, 0 needed no change, 0 skipped, 2 not chosen", self.apply("--take", "removed"))
+        self.assertIn("1 written, 1 removed, 1 needed no change", self.apply("--take", "removed,changed", "--take", "new"))
+        self.assertEqual((exported(self.source, "t"), exported(self.target, "t")), (good, good))
+        self.assertEqual(self.saved("plan.saved.jsonl"), {"changed": "bad", "junk": "bad"})
+
+    def test_a_backup_undoes_the_changes_of_a_prefix_in_every_kind_of_table(self):
+        self.start()
+        plain = ["put a/changed 1 --ttl 1h", "put a/gone 1", "put --hex 612fff fe"], ["put a/changed 2", "remove a/gone", "put a/new 2", "remove --hex 612fff"]
+        scripts = {"serial": plain, "last_write_wins": plain,
+                   "dotted_version_vector": ([*plain[0], "put a/changed twin --blind"], plain[1]),
+                   "crdt": (["update a/n --increment 5", "update a/s --add x --add y", "update a/m --field f --increment 1"],
+                            ["update a/n --increment 9", "update a/s --remove x --add z", "remove a/m", "update a/new --add x"])}
+        for table, (before, after) in scripts.items():
+            with self.subTest(table):
+                ok(self.source, "table", "create", table, "--resolver", table)
+                self.run_all(self.source, table, *before)
+                self.restore_as(table, table + "-old")
+                self.run_all(self.source, table, *after, "put b/other 2")
+                self.assertEqual(sum(self.plan(table, "--copy-table", table + "-old", "--prefix", "a/").values()), 4)
+                self.assertIn("3 written, 1 removed", self.apply("--take", "new,changed,removed"))
+                now = exported(self.source, table)
+                del now["b/other"]
+                self.assertEqual(now, exported(self.source, table + "-old"))
+
+    def test_crdts_of_several_kinds_stay_siblings_in_an_import_a_restore_and_a_plan(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--resolver", "crdt")
+        siblings = [{"kind": "counter", "value": "5"}, {"kind": "set", "value": '["a"]'}]
+        ok(self.source, "import", "-", "-t", "t", stdin=json.dumps({"key": "k", "siblings": siblings}).encode())
+        self.restore_as("t", "old")
+        self.run_all(self.source, "t", "remove k")
+        self.plan("t", "--copy-table", "old")
+        self.apply("--take", "removed")
+        for table in "t", "old":
+            self.assertCountEqual(exported(self.source, table)["k"]["siblings"], siblings)
+
+    def test_keys_that_have_changed_since_the_plan_are_skipped(self):
+        self.start()
+        ok(self.source, "table", "create", "t")
+        self.run_all(self.source, "t", "put a 1", "put b 1", "put c 1", "put d 1")
+        self.restore_as("t", "old")
+        self.run_all(self.source, "t", "put a 2", "put b 2", "remove c", "put d 2")
+        self.plan("t", "--copy-table", "old")
+        self.run_all(self.source, "t", "put a 3", "remove b", "put c 3", "remove c")
+        self.assertEqual(sorted(line for line in self.apply("--take", "changed,removed", code=6).splitlines() if line.startswith("skipped")),
+                         ["skipped\ta", "skipped\tb", "skipped\tc"])
+        self.assertEqual(self.values(self.source, "t"), {"a": "3", "d": "1"})
+
+    def test_tables_in_different_orders_are_compared_exactly(self):
+        self.start()
+        ok(self.source, "table", "create", "t")
+        ok(self.target, "table", "create", "t", "--group-by", "/")
+        keys = ["%d/%s%d" % (number % 50, "x" * 900, number) for number in range(4000)]
+        fill(self.source, "t", keys[:-7])
+        fill(self.target, "t", keys[3:])
+        self.assertEqual(self.plan("t"), {"new": 3, "removed": 7})
+
+    def test_nothing_is_changed_without_a_choice_a_whole_plan_the_right_table_and_a_saved_copy(self):
+        self.start()
+        for cli, value in (self.source, "bad"), (self.target, "good"):
+            ok(cli, "put", "a", value)
+        self.plan("default")
+        self.assertIn("choose the kinds", self.apply(code=2))
+        self.assertIn("not one of new, changed", self.apply("--take", "all", code=2))
+        self.assertIn("another table", self.apply("--take", "changed", "-e", self.west.endpoint, code=6))
+        self.assertIn("cannot save", self.apply("--take", "changed", "--save", self.workspace.file("none/saved"), code=1))
+        os.truncate(self.file, os.path.getsize(self.file) - 10)
+        self.assertIn("not a complete plan", self.apply("--take", "changed", code=1))
+        self.assertEqual([ok(cli, "get", "a") for cli in (self.source, self.target)], ["bad", "good"])
+
+
+class LostSource(Plans):
+    def test_a_source_that_was_restored_from_a_backup_gets_the_later_writes_and_removals(self):
+        self.start()
+        place = self.workspace.file("backups")
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        self.run_all(self.source, "t", "put changed night", "put gone night", "put kept night")
+        ok(self.source, "backup", "create", "--to", place)
+        time.sleep(0.5)  # The mirror assumes that very recent writes may still have been in flight.
+        self.mirror("t")
+        self.run_all(self.source, "t", "put changed day", "remove gone", "put new day")
+        self.mirror("t")
+        day = exported(self.source, "t")
+        self.east.kill()
+        shutil.rmtree(self.east.data)
+        self.source = cli_of(self.east.start())
+        ok(self.source, "backup", "restore", "--from", place)
+        kinds = {"lost-write": 1, "lost-removal": 1, "missing": 1}
+        self.assertEqual(self.plan("t"), kinds)
+        self.assertIn("restored from a backup", self.mirror("t", code=6))
+        for role in "promote", "demote":
+            ok(self.target, "table", role, "t")
+        self.assertEqual({kind: count for kind, (count, _) in kinds_in(self.mirror("t", code=6)).items()}, kinds)
+        self.mirror("t", "--copy-back")
+        self.mirror("t")
+        self.assertEqual((exported(self.source, "t"), exported(self.target, "t")), (day, day))
+
+    def test_a_drill_is_discarded_while_the_application_writes_and_removes_keys(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        churn = Churn(self, [self.east], "t")
+        churn.wait_writes(60)
+        self.mirror("t")
+        ok(self.target, "table", "promote", "t")
+        ok(self.target, "put", "drill", "test", "-t", "t")
+        ok(self.target, "table", "demote", "t")
+        told = stop_id(self.mirror("t", code=6))
+        self.assertEqual(stop_id(self.mirror("t", code=6)), told)
+        ok(self.source, "remove", "key-1", "--prefix", "--yes", "-t", "t")
+        self.mirror("t", "--accept-loss", told)
+        churn.stop()
+        self.mirror("t")
+        self.assertEqual(exported(self.target, "t"), exported(self.source, "t"))
+        self.assertEqual(self.saved()["drill"], "test")
+
+
+class Warnings(TwoSites):
+    def test_status_shows_the_lag_and_other_settings_are_reported_until_the_promotion(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h", "--ttl", "1h")
+        self.assertNotIn("settings", self.mirror("t"))
+        wait_until("the lag", lambda: [one["lag_ms"] is not None for one in self.target.json("status")[1]["mirrors"]] == [True])
+        self.assertRegex(ok(self.target, "status"), r"MIRROR TARGET +LAG\nt +\d")
+        ok(self.source, "table", "alter", "t", "--ttl", "2h")
+        self.assertIn("ttl_s 3600 instead of 7200", self.mirror("t"))
+        wait_until("the warning", lambda: "ttl_s 3600 instead of 7200" in ok(self.target, "status"))
+        self.assertIn(b"ttl_s 3600 instead of 7200", self.target("table", "promote", "t").stderr)
+
+    def test_a_switchover_does_not_wait_for_a_forgotten_standby(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        standby = Background(self, self.source, "follow", "t", *into(self.west), *REPORTS)
+        standby.wait_report("the snapshot", is_following)
+        check = Background(self, self.source, "follow", "t", *into(self.west), "--check")
+        check.wait_for("the reason for the wait", lambda: "process %d on" % standby.process.pid in check.errors())
+        check.stop()
+        ok(self.source, "put", "last", "1", "-t", "t")
+        ok(self.source, "table", "demote", "t")
+        self.assertIn("has copied the last write", self.mirror("t"))
+        self.assertEqual(self.values(self.target, "t"), {"last": "1"})
+
+
+class OldTombstones(TwoSites):
+    long = True
+
+    def test_keep_existing_restores_the_keys_that_were_removed_before_the_grace_period(self):
+        self.start(limits__request_timeout="5s", limits__request_timeout_max="5s", limits__tombstone_grace="1s")
+        self.source.environment["ASHLAR_TIMEOUT"] = "5s"
+        place = self.workspace.file("backups")
+        tables = {"dotted_version_vector": "put %s 1", "last_write_wins": "put %s 1", "crdt": "update %s --increment 1"}
+        for table, write in tables.items():
+            ok(self.source, "table", "create", table, "--resolver", table)
+            self.run_all(self.source, table, write % "early", write % "late")
+        ok(self.source, "backup", "create", "--to", place)
+        for table in tables:
+            self.run_all(self.source, table, "remove early")
+        time.sleep(66)  # The shortest grace period that these settings allow.
+        for table in tables:
+            self.run_all(self.source, table, "remove late")
+        ok(self.source, "backup", "restore", "--from", place, "--keep-existing")
+        self.assertEqual([self.values(self.source, table) for table in tables], [{"early": "1"}] * 3)
+
+
+class SecuredSites(TwoSites):
+    def test_the_manual_works_with_two_certificate_authorities_and_permissions(self):
+        def run(*words, code=0):
+            done = cli(*words)
+            self.assertEqual(done.returncode, code, (words, done.stderr))
+            return (done.stdout + done.stderr).decode()
+
+        def translated(command):
+            """Replaces the manual's addresses and directories with those of this test."""
+            out = []
+            for before, word in zip(["", *command], command):
+                site = sites.get(word[:2])
+                if before in ("-e", "--into", "--copy", "--admin"):
+                    word = site.admin_endpoint if before == "--admin" else site.endpoint
+                out.append(self.workspace.file(word) if before.endswith("tls-dir") or word.endswith(".plan") else word)
+                if before == "--into":
+                    out += ["--into-admin", site.admin_endpoint]
+            return out
+
+        def as_admin(command, code=0):
+            flags = {"-e": "--tls-dir", "--admin": "--tls-dir", "--into": "--into-tls-dir", "--copy": "--copy-tls-dir"}
+            more = {flags[flag]: word[:2] + "-keys/client-admin" for flag, word in zip(command, command[1:]) if flag in flags}
+            return run(*translated([*command, *(word for pair in more.items() for word in pair)]), code=code)
+
+        sites = {}
+        for name in "db", "dr":
+            directory = self.workspace.file(name + "-keys")
+            for words in ["init", "--cluster", name], ["node", name, "--address", "127.0.0.1"], ["client", "mirror"]:
+                subprocess.run([ASHLAR, "cert", *words, "--dir", directory], check=True, capture_output=True)
+            sites[name] = self.workspace.daemon(name, cluster__name=name, security__mode="required",
+                                                security__bundle="%s/node-%s.pem" % (directory, name)).start()
+        cli = cli_of(sites["db"])
+        for name in sites:
+            for line in "cluster grant admin admin", "cluster alter --restricted --tables-restricted":
+                as_admin([*line.split(), "--admin", name])
+        as_admin("table create orders --changes 24h --admin db".split())
+        as_admin([*commands_under("Start a mirror")[1], "--until-caught-up"])
+        mirror, *grants = commands_under("TLS and permissions")
+        for grant in grants:
+            run(*translated(grant))
+        as_admin("put copied 1 -t orders -e db".split())
+        self.assertNotIn("cannot", run(*translated(mirror), "--until-caught-up"))
+
+        as_admin("put late 1 -t orders -e db".split())
+        for command in *commands_under("The site is lost"), *commands_under("The site has come back"):
+            as_admin([*command, *(["--until-caught-up"] if command[0] == "follow" else [])])
+        for command in commands_under("Switch over without a loss"):
+            as_admin(command)
+        run(*translated([*grants[0][:2], "ashlar-mirrors", *grants[0][3:]]))
+        self.assertNotIn("cannot", run(*translated(mirror), "--until-caught-up"))
+        self.assertEqual(as_admin("get late -t orders -e dr".split()), "1")
