@@ -135,24 +135,28 @@ class Framework:
         cluster.wait_table(name)
         return self.opened(table=name), lambda *words: manage("alter", *words)
 
-    def test_a_table_at_its_quota_caches_nothing_new_and_fails_no_call(self):
+    def full_cache(self, *options):
+        """Returns a cache whose table is at its quota, and holds the keys "0" to "99"."""
         import ashlar
-        for options in [], ["--resolver", "serial"]:
-            cache, alter = self.own_table(*options)
-            cache.set_many({str(at): os.urandom(5000) for at in range(100)})
-            alter("--quota-bytes", "1KiB")
+        cache, alter = self.own_table(*options)
+        cache.set_many({str(at): os.urandom(5000) for at in range(100)})
+        alter("--quota-bytes", "1KiB")
 
-            def is_full(raw=cache._cache.table):
-                try:
-                    raw.put_many({os.urandom(8).hex(): b"x" for _ in range(30)})
-                except ashlar.Unavailable as why:
-                    return why.reason == "quota_exceeded" and len(why.failed or range(30)) == 30
-            wait_until("the quota", is_full)
+        def is_full():
+            try:
+                cache._cache.table.put_many({os.urandom(8).hex(): b"x" for _ in range(30)})
+            except ashlar.Unavailable as why:
+                return why.reason == "quota_exceeded" and len(why.failed or range(30)) == 30
+        wait_until("the quota", is_full)
+        return cache
+
+    def test_a_table_at_its_quota_caches_nothing_new_and_fails_no_miss(self):
+        for options in [], ["--resolver", "serial"]:
+            cache = self.full_cache(*options)
             with self.assertLogs("ashlar", "WARNING"):
-                said = [cache.set("cup", "tea") or False, cache.add("cup", "tea"), cache.set_many({"other": 1}), cache.get("cup")]
-            self.assertEqual(said, [False, False, self.of_failed_set_many, None])
-            if hasattr(cache, "inc"):
-                self.assertIsNone(cache.inc("hits"))
+                said = [cache.set("cup", "tea") or False, cache.set_many({"other": 1}), cache.get("cup")]
+            self.assertEqual(said, [False, self.of_failed_set_many, None])
+            self.check_add_at_the_quota(cache)
 
     def test_a_read_only_table_caches_nothing_but_another_invalid_request_is_an_error(self):
         import ashlar
@@ -322,6 +326,17 @@ class DjangoCache(Framework, unittest.TestCase):
     def increase(self, key, amount):
         return self.cache.incr(key, amount)
 
+    def check_add_at_the_quota(self, cache):
+        """Django's session engine for caches takes False to mean that an ID is in use, and tries 10,000 others."""
+        import ashlar
+        self.assertRaises(ashlar.Unavailable, cache.add, "cup", "tea")
+        self.assertFalse(cache.add("0", "tea"))
+        self.assertEqual([cache.get_or_set("cup", lambda: "tea"), asyncio.run(cache.aget_or_set("cup", "milk"))], ["tea", "milk"])
+
+    def test_get_or_set_stores_only_a_missing_value(self):
+        self.assertEqual([self.cache.get_or_set("cup", value, 3600) for value in (lambda: None, self.fail)], [None, None])
+        self.assertEqual(self.life("cup"), 3600)
+
     def test_the_cache_follows_django_in_key_versions_in_touch_and_in_bulk_calls(self):
         self.cache.set_many({"cup": None, 7: "seven"}, version=2)
         self.assertEqual(self.cache.get_many(["cup", 7, "pot"], version=2), {"cup": None, 7: "seven"})
@@ -385,6 +400,9 @@ class FlaskCache(Framework, unittest.TestCase):
 
     def increase(self, key, amount):
         return self.cache.inc(key, amount)
+
+    def check_add_at_the_quota(self, cache):
+        self.assertEqual([cache.add("cup", "tea"), cache.inc("hits")], [False, None])
 
     def test_inc_dec_has_and_bulk_calls_behave_as_flask_caching_expects(self):
         self.assertEqual([self.cache.inc("cups"), self.cache.dec("cups", 3), self.cache.has("cups"), self.cache.has("pots")], [1, -2, True, False])

@@ -166,8 +166,9 @@ class Cache:
             return [key for key, value in values.items() if (not why.failed or self.prefix + key in why.failed) and not self.set(key, value, life)]
 
     @in_outage(lambda *_: False)
-    def add(self, key: str, value: Any, life: Life) -> bool:
-        """Stores the value only if the key does not exist. Two concurrent calls may both return True, except in a serial table."""
+    def add(self, key: str, value: Any, life: Life, raises_if_full: bool = False) -> bool:
+        """Stores the value only if the key does not exist. Two concurrent calls may both return True, except in a serial table.
+        `raises_if_full` is for callers that take False to mean that the key exists."""
         data, entry = self.packed(value), self.table.get(self.prefix + key)
         if entry.exists or is_over(life):
             return not entry.exists
@@ -177,6 +178,8 @@ class Cache:
         except OutcomeUnknown as why:  # For example, the node was killed during the write.
             return bool(why.settle()) if self.table._calls.serial else data in self.table.get(self.prefix + key).siblings
         except AshlarError as why:
+            if raises_if_full and why.code == NO_SPACE:
+                raise
             self.not_stored(why)
             return False
 

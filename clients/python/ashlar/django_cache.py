@@ -20,6 +20,7 @@ from .blocking import connect
 Version = Optional[int]
 # These options of Django's own backends are ignored, because values are never evicted before they expire.
 OF_DJANGO = ("MAX_ENTRIES", "CULL_FREQUENCY")
+MISSING = object()
 
 OPENED: Shared[_cache.Cache] = Shared()
 
@@ -63,7 +64,18 @@ class Cache(BaseCache):  # type: ignore
         return [given[key] for key in self._cache.set_many({key: data[its] for key, its in given.items()}, self._life(timeout))]
 
     def add(self, key: Any, value: Any, timeout: Any = DEFAULT_TIMEOUT, version: Version = None) -> bool:
-        return self._cache.add(self._key(key, version), value, self._life(timeout))
+        """Raises if the table is full, because callers take False to mean that the key exists. Django's session engine for caches
+        would try 10,000 other IDs."""
+        return self._cache.add(self._key(key, version), value, self._life(timeout), True)
+
+    def get_or_set(self, key: Any, default: Any, timeout: Any = DEFAULT_TIMEOUT, version: Version = None) -> Any:
+        """Unlike add(), this succeeds in a full table, and returns the value uncached."""
+        value = self.get(key, MISSING, version)
+        if value is not MISSING:
+            return value
+        value = default() if callable(default) else default
+        self._cache.add(self._key(key, version), value, self._life(timeout))
+        return self.get(key, value, version)  # Another caller may have added its value first.
 
     def touch(self, key: Any, timeout: Any = DEFAULT_TIMEOUT, version: Version = None) -> bool:
         return self._cache.touch(self._key(key, version), self._life(timeout))
@@ -92,6 +104,14 @@ class Cache(BaseCache):  # type: ignore
 
     async def aincr(self, key: Any, delta: int = 1, version: Version = None) -> Any:
         return await sync_to_async(self.incr)(key, delta, version)
+
+    async def aget_or_set(self, key: Any, default: Any, timeout: Any = DEFAULT_TIMEOUT, version: Version = None) -> Any:
+        value = await sync_to_async(self.get)(key, MISSING, version)
+        if value is not MISSING:
+            return value
+        # As in BaseCache, the function runs in the event loop, where it does not block the thread that all sync_to_async() calls share.
+        value = default() if callable(default) else default
+        return await sync_to_async(self.get_or_set)(key, lambda: value, timeout, version)
 
     async def ahas_key(self, key: Any, version: Version = None) -> Any:
         return await sync_to_async(self.has_key)(key, version)
