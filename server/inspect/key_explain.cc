@@ -242,11 +242,19 @@ void KeyExplain::compare(const ConflictResolver& resolver, WallTime now, Questio
     if (auto opened = open(resolver, joined, now)) out.joined = std::move(*opened);
     const bool shows_value = std::ranges::any_of(
         out.joined.versions, [](const ExplainedVersion& version) { return version.kind == VersionKind::value; });
-    for (ExplainedReplica& replica : out.replicas) {
+    // Anti-entropy compares entries without their hidden duplicates, which each replica drops in its own time.
+    const auto without_duplicates = [&resolver](View entry) {
+        const Result<Bytes> settled = resolver.settle(entry, Keep{});
+        return settled ? *settled : Bytes(entry);
+    };
+    for (std::size_t i = 0; i < out.replicas.size(); ++i) {
+        ExplainedReplica& replica = out.replicas[i];
         if (replica.said != Said::entry && replica.said != Said::nothing) continue;
         replica.lacks = missing_in(replica.entry, out.joined);
         replica.outdated = missing_in(out.joined, replica.entry);
-        replica.repaired = replica.owner && request::is_behind(replica.entry.hash, out.joined.hash, shows_value);
+        replica.repaired =
+            replica.owner && request::is_behind(replica.entry.hash, out.joined.hash, shows_value) &&
+            (replica.said == Said::nothing || without_duplicates(question.entries[i]) != without_duplicates(joined));
     }
 }
 

@@ -536,5 +536,34 @@ TEST(AntiEntropy, APageWithAMalformedEntryIsRejected) {
     EXPECT_EQ(held(cluster, 1).size(), 0u);
 }
 
+TEST(KeyExplanation, ReplicasThatDifferOnlyInAHiddenDuplicateAreInSync) {
+    TestCluster cluster(3);
+    cluster.run(seconds(5));
+    for (const std::uint32_t node : {1u, 2u, 3u}) cluster.isolate(node);
+    port::Request write = overwriting("first");
+    write.consistency = one;
+    write.request.bytes.fill(7);
+    ASSERT_TRUE(cluster.call(1, write).ok());
+    ASSERT_TRUE(cluster.call(2, write).ok());
+    port::Request later = overwriting("second");
+    later.consistency = one;
+    ASSERT_TRUE(cluster.call(1, later).ok());
+    cluster.hold_back_comparisons();
+    for (const std::uint32_t node : {1u, 2u, 3u}) cluster.isolate(node, false);
+    ASSERT_EQ(cluster.get(1, "key", all).value(), "second");
+    cluster.run(seconds(5));
+    cluster.let_go();
+    // A node that is rebuilt receives the entry without the duplicate.
+    cluster.come_home_empty(3);
+    cluster.run(seconds(60));
+
+    std::set<std::uint64_t> hashes;
+    for (const auto& replica : cluster.explain(1, "key").replicas) {
+        hashes.insert(replica.entry.hash);
+        EXPECT_FALSE(replica.repaired);
+    }
+    EXPECT_GT(hashes.size(), 1u) << "the test needs entries that are stored differently";
+}
+
 }  // namespace
 }  // namespace ashlar::test
