@@ -166,7 +166,10 @@ private:
             // Generated clients send an empty default under the name that the program did not use.
             const auto index = static_cast<std::size_t>(rule - field_rules.begin());
             const bool is_empty = in_.is_empty_value();
-            if (names[index] || (filled.has(rule->field) && !is_empty))
+            // Two TTLs of 0 are ambiguous, because they could mean "never" or the table's default.
+            const bool is_twice =
+                filled.has(rule->field) ? !is_empty : is_empty && rule->field == Field::ttl && given.has(Field::ttl);
+            if (names[index] || is_twice)
                 return in_.reject(
                     kit::text(what, " has more than one field ", field_names(place, " or ", rule->field)));
             names.set(index);

@@ -98,10 +98,12 @@ TEST(ApiDecoder, AcceptsTheDefaultsThatGeneratedClientsSend) {
         EXPECT_EQ(decoded.node_request.item.value, "v") << body;
         EXPECT_EQ(decoded.node_request.item.ttl.us, seconds(60).us) << body;
     }
-    expect_rejected(ApiCall::put, {{R"({"key":"k","value":"","value":"v"})", "more than one field value"},
-                                   {R"({"key":"k","key_base64":0,"value":"v"})", "key_base64 must be a string"},
-                                   {R"({"key":"k","value":"v","ttl_s":0.5})", "without a fraction"},
-                                   {R"({"key":"k","value":"v","ttl_s":1.})", "without a fraction"}});
+    expect_rejected(ApiCall::put,
+                    {{R"({"key":"k","value":"","value":"v"})", "more than one field value"},
+                     {R"({"key":"k","value":"v","ttl_s":0,"ttl_ms":0})", "more than one field ttl_s or ttl_ms"},
+                     {R"({"key":"k","key_base64":0,"value":"v"})", "key_base64 must be a string"},
+                     {R"({"key":"k","value":"v","ttl_s":0.5})", "without a fraction"},
+                     {R"({"key":"k","value":"v","ttl_s":1.})", "without a fraction"}});
 }
 
 TEST(ApiDecoder, RejectsWhatIsNotJson) {
