@@ -219,13 +219,16 @@ class Files(OneNode):
     def test_a_dynamodb_export_is_stored_as_plain_json_under_compound_keys(self):
         soon, digits = int(time.time()) + 9000, "1234567890" * 3 + ".5"
         nested = {"L": [{"M": {"b": {"B": "/w=="}, "set": {"NS": ["1", "2E+3"]}}}, {"NULL": True}, {"BOOL": False}, {"SS": ["é"]}]}
-        expired = [{"pk": {"S": "old"}, "sk": {"N": str(i)}, "ttl": {"N": "1500000000"}} for i in range(20)]
+        expired = [{"pk": {"S": "old"}, "sk": {"N": str(i)}, "ttl": {"N": str(soon - 90_000)}} for i in range(20)]
+        ignored = {"N": "1500000000"}, {"N": "9999999999"}, {"S": str(soon)}
         directory = self.dynamodb_export("orders", [{"pk": {"S": "ann"}, "sk": {"N": digits}, "ttl": {"N": str(soon)}}], [], expired,
-                                         [{"pk": {"S": "ann"}, "sk": {"N": "2"}, "x": nested}])
+                                         [{"pk": {"S": "ann"}, "sk": {"N": "2"}, "x": nested}],
+                                         [{"pk": {"S": "kept"}, "sk": {"N": str(i)}, "ttl": ttl} for i, ttl in enumerate(ignored)])
         self.cli("table", "create", "orders", "--group-by", "/")
         done = self.cli("import", "--key-field", "pk", "--key-field", "sk", directory, "-t", "orders", "--expires-field", "ttl")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         there = self.exported("orders")
+        self.assertEqual([there.pop("kept/%d" % i)["expires"] for i in range(3)], ["never"] * 3)
         self.assertEqual({key: (entry["value"], entry.get("expires_us")) for key, entry in there.items()}, {
             "ann/" + digits: ('{"pk":"ann","sk":%s,"ttl":%d}' % (digits, soon), soon * 1_000_000),
             "ann/2": ('{"pk":"ann","sk":2,"x":[{"b":"/w==","set":[1,2E+3]},null,false,["é"]]}', None)})
@@ -234,11 +237,14 @@ class Files(OneNode):
         item = {"pk": {"S": "a/b"}, "sk": {"S": "c"}, "ttl": {"N": str(int(time.time()) + 60)}, "ms": {"N": str(int(time.time() * 1000))}}
         whole, partial = self.dynamodb_export("whole", [item]), self.dynamodb_export("partial", [item], [item])
         os.remove(partial + "/data/1.json.gz")
+        emptied, twice = self.dynamodb_export("emptied", [item], [item]), self.dynamodb_export("twice", [item, {**item, "sk": {"S": "d"}}])
+        os.truncate(emptied + "/data/1.json.gz", 0)
         quoted = self.workspace.file("quoted.csv", 'id,text\n1,"a, \\"b\\" c"\n2,d\n')
         change = self.workspace.file("change.json", json.dumps({"Metadata": {}, "Keys": item, "NewImage": item}))
         self.cli("table", "create", "misread", "--group-by", "/")
         for words, cause in (([whole], "--key-field"), ([partial, "--key-field", "pk"], "incomplete"), ([quoted], "--escape backslash"),
                              ([whole, "--key-field", "pk", "--ttl-field", "ttl"], "--expires-field ttl"), ([change, "--key-field", "pk"], "incremental"),
+                             ([emptied, "--key-field", "pk"], "1.json.gz has 0 items"), ([twice, "--key-field", "pk"], "sort key"),
                              ([whole, "--key-field", "pk", "--expires-field", "ms"], "milliseconds"),
                              ([whole, "--key-field", "pk", "--key-field", "sk"], "group separator")):
             with self.subTest(cause):
@@ -246,6 +252,15 @@ class Files(OneNode):
                 self.assertNotEqual(done.returncode, 0)
                 self.assertIn(cause.encode(), done.stdout + done.stderr)
                 self.assertEqual(self.exported("misread"), {})
+
+    def test_the_import_of_a_dynamodb_export_fails_if_any_item_is_left_behind(self):
+        directory = self.dynamodb_export("large", [{"pk": {"S": "a"}}, {"pk": {"S": "b"}, "text": {"S": "x" * 20_000}}])
+        done = self.cli("import", directory, "-t", "large", "--create-table", "--key-field", "pk")
+        self.assertEqual((done.returncode, list(self.exported("large"))), (1, ["a"]))
+
+    def test_a_backslash_before_a_quote_in_an_unquoted_field_is_stored(self):
+        document = json.dumps({"a": 'say "hi"'})
+        self.assertEqual(self.stored("documents.tsv", "key\tvalue\n1\t%s\n" % document)[1], {"1": document})
 
     def test_a_file_from_cassandra_keeps_every_row_of_a_partition(self):
         file = self.workspace.file("posts.csv", 'user,at,text\r\nann,1,"a, \\"b\\""\r\nann,2,\\"c:\\\\d\r\nbob,1,\r\n')

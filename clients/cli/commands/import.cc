@@ -73,6 +73,7 @@ private:
     std::int64_t before_ = 0;  ///< The records that earlier runs processed.
     std::size_t batch_max_ = batch_records;
     int acked_ = -1;
+    bool has_items_ = false;
     bool clean_ = true;  ///< No record has failed so far, so the saved progress may advance.
 };
 
@@ -85,9 +86,9 @@ Exit Run::go() {
     const bool complete = static_cast<bool>(moved) && clean_;
     if (complete) note_.remove();
     if (!complete && clean_) static_cast<void>(note_.save(state_));
-    const Account account{
-        wanted_, text_->format(), text_->reader().remark(), state_.tally, before_, restorer_.kept_as_text(), complete,
-        seen_};
+    const Account account{wanted_,      text_->format(), text_->reader().remark(),
+                          state_.tally, before_,         restorer_.kept_as_text(),
+                          complete,     seen_,           has_items_};
     return report(account, moved, progress_, session_);
 }
 
@@ -159,6 +160,7 @@ Result<Done> Run::load_progress() {
 /// Skips the records that are already stored. They are still parsed, so that repeated keys can be detected.
 Result<Done> Run::resume_from(const State& noted) {
     while (first_.kind != import::Found::Kind::end && first_.end_offset <= noted.offset) {
+        has_items_ = has_items_ || first_.is_item;
         if (first_.kind == import::Found::Kind::record) seen_.add(first_.record.key);
         first_ = text_->reader().next();
     }
@@ -233,6 +235,7 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
 /// Validates a record and adds it to the batch. If its key repeats, first waits for the earlier write of that key.
 Result<Done> Run::add(import::Found found) {
     const std::string place = "line " + std::to_string(found.line);
+    has_items_ = has_items_ || found.is_item;
     if (found.kind == import::Found::Kind::settings) return Done{};
     if (found.kind == import::Found::Kind::refused) {
         batch_.tally.refuse(found.refusal.reason,
@@ -245,7 +248,10 @@ Result<Done> Run::add(import::Found found) {
         return Done{};
     }
     if (!record.key_if_taken.empty() && seen_.contains(record.key)) record.key = record.key_if_taken;
-    seen_.add(record.key);
+    if (seen_.add(record.key) && found.is_item)
+        return failed(
+            "several items have the key " + preview(record.key, example_bytes) +
+            ", so the table has a sort key: name it with a second --key-field, and import into an empty table");
     record.key.insert(0, wanted_.key_prefix);
     if (refuse_unsent(record, place)) return Done{};
     const bool slow = Restorer::is_for(record);

@@ -20,8 +20,8 @@ bool has_failed(const Account& account) {
     for (const auto& [name, reason] : account.tally.refused)
         if (reason.cause == "already_expired" && !account.wanted.expires_field.empty()) odd -= reason.count;
     const bool many = odd >= refused_least && odd * 100 > account.tally.records() * refused_percent;
-    return !account.tally.failed.empty() ||
-           (refused > 0 && (account.tally.stored == 0 || many || account.wanted.strict));
+    return !account.tally.failed.empty() || (refused > 0 && account.tally.stored == 0) || many ||
+           (odd > 0 && (account.wanted.strict || account.has_items));
 }
 
 void print_json(const Account& account, const Result<Done>& moved, const Progress& progress, Session& session) {

@@ -32,12 +32,14 @@ std::optional<std::string> find_column(const std::vector<std::string>& names, st
     return std::nullopt;
 }
 
-/// Whether the text has a backslash and a quote in the middle of a field, which a file that doubles its quotes would
-/// hardly have.
+/// Whether some line is a valid row only if a backslash escapes a quote.
 bool has_escaped_quote(std::string_view text, char delimiter) {
-    const std::string ends{delimiter, '"', '\r', '\n'};
-    for (std::size_t at = text.find("\\\""); at != std::string_view::npos; at = text.find("\\\"", at + 2))
-        if (at + 2 < text.size() && ends.find(text[at + 2]) == std::string::npos) return true;
+    for (std::size_t end = 0; (end = text.find('\n')) != std::string_view::npos; text.remove_prefix(end + 1)) {
+        CsvRow plain(delimiter), escaped(delimiter, false, true);
+        plain.consume_line(text.substr(0, end + 1));
+        escaped.consume_line(text.substr(0, end + 1));
+        if (plain.broken() && !escaped.broken() && !escaped.open()) return true;
+    }
     return false;
 }
 
@@ -93,7 +95,7 @@ std::optional<std::string> CsvRows::find_header() {
     if (!layout.flaw.empty()) return layout.flaw;
     if (!columns_.has_escapes && has_escaped_quote(sample, layout.delimiter))
         return "quotes seem to be escaped with backslashes, as Cassandra writes them: confirm that with --escape "
-               "backslash, or keep the backslashes with --escape none";
+               "backslash, or refuse such rows with --escape none";
     columns_.delimiter = layout.delimiter;
     blanks_between_ = layout.blanks_between;
     if (columns_.header_line == 0) lines_.take(layout.header_at);
@@ -166,6 +168,10 @@ std::string CsvRows::remark() const {
         out += (out.empty() ? "" : "; ") + std::string("the header was read from line ") +
                std::to_string(header_line_) + " (use --header-line to choose another)";
     }
+    if (rows_with_backslashes_ != 0)
+        out += (out.empty() ? "" : "; ") + std::to_string(rows_with_backslashes_) +
+               " rows were stored with a backslash: check them, because cqlsh writes line breaks as \\n and can double "
+               "backslashes";
     // Who named the column of the value knows what that leaves out.
     if (!value_at_ || !columns_.value.empty()) return out;
     std::string others;
@@ -222,6 +228,9 @@ Found CsvRows::next() {
     Found out;
     const Cut cut = take_row(row, out);
     const std::uint64_t line = cut == Cut::end ? lines_.number() : out.line;
+    const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
+    if (cut == Cut::row && columns_.has_escapes.value_or(false) && std::ranges::any_of(row.fields(), has_backslash))
+        ++rows_with_backslashes_;
     if (cut == Cut::row) out = record_of(row.fields());
     if (cut == Cut::end || !lines_.trouble().empty()) out = Found();
     out.line = line;

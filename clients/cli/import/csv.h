@@ -47,6 +47,7 @@ private:
     std::size_t key_at_ = 0;
     std::vector<std::size_t> more_keys_at_;
     std::optional<std::size_t> value_at_, expires_at_;
+    std::uint64_t rows_with_backslashes_ = 0;  ///< Counted only if backslashes are escapes.
     bool blanks_between_ = false;
     bool key_chosen_ = false;  ///< by the user, or by its name
 };

@@ -51,11 +51,29 @@ bool append_attribute(const json::value& attribute, std::string& out) {
     return (type == "NULL" || type == "BOOL") && value.is_bool();
 }
 
+std::optional<std::uint64_t> item_count(const json::value& entry) {
+    const json::value* count = entry.is_object() ? entry.get_object().if_contains("itemCount") : nullptr;
+    if (count == nullptr || !count->is_int64()) return std::nullopt;
+    return static_cast<std::uint64_t>(count->get_int64());
+}
+
+Result<Done> compare_with_summary(const std::vector<DataFile>& files, const fs::path& summary) {
+    std::string text;
+    std::getline(std::ifstream(summary), text, '\0');
+    boost::system::error_code error;
+    const std::optional<std::uint64_t> all = item_count(json::parse(text, error));
+    std::uint64_t listed = 0;
+    for (const DataFile& file : files) listed += file.items.value_or(0);
+    if (!all || *all == listed) return Done{};
+    return failed("the export is incomplete: " + summary.string() + " counts " + std::to_string(*all) +
+                  " items, but the files of its manifest have " + std::to_string(listed));
+}
+
 /// Each line of the manifest describes one data file. A file may have been decompressed since.
-Result<std::vector<std::string>> listed_files(const fs::path& manifest, const fs::path& data) {
+Result<std::vector<DataFile>> listed_files(const fs::path& manifest, const fs::path& data) {
     std::ifstream lines(manifest);
     if (!lines) return cannot("open", manifest.string());
-    std::vector<std::string> out;
+    std::vector<DataFile> out;
     for (std::string line; std::getline(lines, line);) {
         if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
         boost::system::error_code error;
@@ -69,38 +87,40 @@ Result<std::vector<std::string>> listed_files(const fs::path& manifest, const fs
         if (!fs::exists(file, missing) && !fs::exists(unpacked, missing))
             return failed("the export is incomplete: " + manifest.string() + " lists " + file.string() +
                           ", which does not exist");
-        out.push_back(fs::exists(file, missing) ? file : unpacked);
+        out.push_back({fs::exists(file, missing) ? file : unpacked, item_count(entry)});
     }
+    if (auto same = compare_with_summary(out, manifest.parent_path() / "manifest-summary.json"); !same)
+        return same.failure();
     return out;
 }
 
-std::vector<std::string> found_files(const fs::path& data) {
-    std::vector<std::string> out;
+std::vector<DataFile> found_files(const fs::path& data) {
+    std::vector<DataFile> out;
     std::error_code error;
     for (fs::directory_iterator at(data, error), end; !error && at != end; at.increment(error))
         if (const std::string name = at->path(); name.ends_with(".json.gz") || name.ends_with(".ion.gz"))
-            out.push_back(name);
+            out.push_back({name});
     if (error) out.clear();
     return out;
 }
 
 }  // namespace
 
-Result<std::vector<std::string>> dynamodb_files(const std::string& directory) {
+Result<std::vector<DataFile>> dynamodb_files(const std::string& directory) {
     std::error_code error;
     const fs::path given = fs::canonical(directory, error);
     const fs::path data = fs::is_directory(given / "data", error) ? given / "data" : given;
     const fs::path manifest = data.parent_path() / "manifest-files.json";
     const bool has_manifest = data.filename() == "data" && fs::exists(manifest, error);
-    auto out = has_manifest ? listed_files(manifest, data) : Result<std::vector<std::string>>(found_files(data));
+    auto out = has_manifest ? listed_files(manifest, data) : Result<std::vector<DataFile>>(found_files(data));
     if (!out) return out;
     if (out->empty())
         return failed(directory +
                       " is a directory, but not a DynamoDB export: name a file, or the directory that contains "
                       "manifest-files.json");
-    if (out->front().ends_with(".ion.gz") || out->front().ends_with(".ion"))
+    if (out->front().path.ends_with(".ion.gz") || out->front().path.ends_with(".ion"))
         return failed(directory + " is an export in the format Amazon Ion: export the table as DynamoDB JSON");
-    std::ranges::sort(*out);
+    std::ranges::sort(*out, {}, &DataFile::path);
     return out;
 }
 

@@ -12,9 +12,14 @@
 
 namespace ashlar::cli::import {
 
+struct DataFile {
+    std::string path;
+    std::optional<std::uint64_t> items = {};  ///< The number of items according to the manifest.
+};
+
 /// Returns the data files of the export in `directory`, which may also be its subdirectory `data`. Fails if there are
-/// none, or if one that the manifest lists is missing.
-Result<std::vector<std::string>> dynamodb_files(const std::string& directory);
+/// none, if one that the manifest lists is missing, or if the manifest lists fewer items than the summary.
+Result<std::vector<DataFile>> dynamodb_files(const std::string& directory);
 
 /// Returns the attributes if the object has the form {"Item": {...}}, and otherwise nullptr.
 const boost::json::object* dynamodb_item(const boost::json::object& object);

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "common/signals.h"
-#include "import/dynamodb.h"
 #include "import/unpack.h"
 
 namespace ashlar::cli::import {
@@ -80,12 +79,27 @@ Input::~Input() {
     ::close(descriptor_);
 }
 
+Result<Done> Input::check_parts() const {
+    for (const DataFile& file : parts_) {
+        const auto part = open(file.path);
+        if (!part) return part.failure();
+        Lines lines(unpacked((*part)->source()).source, head_bytes);
+        std::uint64_t items = 0;
+        for (Line line; lines.next(line);) items += line.content().empty() ? 0 : 1;
+        if (!lines.trouble().empty()) return failed("cannot read " + file.path + ": " + lines.trouble());
+        if (items != file.items.value_or(items))
+            return failed("the export is incomplete: " + file.path + " has " + std::to_string(items) +
+                          " items, but the manifest says " + std::to_string(*file.items));
+    }
+    return Done{};
+}
+
 ByteSource Input::source_of_parts() const {
     return [parts = parts_, next = std::size_t{0}, part = std::shared_ptr<Input>(), text = ByteSource()](
                char* into, std::size_t size) mutable -> std::ptrdiff_t {
         if (!text) {
             if (next == parts.size()) return 0;
-            auto opened = open(parts[next++]);
+            auto opened = open(parts[next++].path);
             if (!opened) return -1;
             part = std::move(*opened);
             text = unpacked(part->source()).source;
@@ -113,8 +127,8 @@ bool Input::is_ready(std::chrono::milliseconds within) const {
 
 Result<std::string> Input::identity() const {
     std::string of_parts;
-    for (const std::string& name : parts_) {
-        const auto part = open(name);
+    for (const DataFile& file : parts_) {
+        const auto part = open(file.path);
         const auto one = part ? (*part)->identity() : Result<std::string>(part.failure());
         if (!one) return one.failure();
         of_parts += *one;

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "import/dynamodb.h"
 #include "import/lines.h"
 #include "import/options.h"
 
@@ -31,6 +32,8 @@ public:
     bool is_ready(std::chrono::milliseconds within) const;
     bool regular() const { return regular_; }
     bool is_export() const { return !parts_.empty(); }
+    /// Reads the files of an export, and fails if one is damaged or has another number of items than the manifest says.
+    Result<Done> check_parts() const;
     std::uint64_t size() const { return size_; }
     /// Path, size, time of change and a hash of the first bytes.
     Result<std::string> identity() const;
@@ -41,7 +44,7 @@ private:
     ByteSource source_of_parts() const;
 
     int descriptor_;
-    std::vector<std::string> parts_;  ///< The data files of an export.
+    std::vector<DataFile> parts_;  ///< The data files of an export.
     std::string file_;
     bool regular_ = false;
     std::uint64_t size_ = 0;

@@ -171,9 +171,9 @@ Found with_ttl(Found found, const json::object& object, const std::string& ttl_f
     std::erase(found.unused, ttl_field);
     if (!ttl->is_int64() || ttl->get_int64() > most)
         return refuse("member " + ttl_field + " is not a valid number of seconds", json::serialize(*ttl));
-    // A TTL of 100 years or the largest 32-bit number is a common way to say "never".
-    constexpr std::int64_t time_least = 1'000'000'000, time_most = INT32_MAX - 1;
-    if (ttl->get_int64() >= time_least && ttl->get_int64() <= time_most)
+    // Whole years and the largest 32-bit number are common ways to say "never".
+    constexpr std::int64_t time_least = 1'000'000'000, time_most = INT32_MAX - 1, year = 365 * 86'400;
+    if (ttl->get_int64() >= time_least && ttl->get_int64() <= time_most && ttl->get_int64() % year != 0)
         return refuse("member " + ttl_field +
                           " looks like a time in seconds since 1970, not a TTL: use --expires-field " + ttl_field,
                       json::serialize(*ttl));
@@ -184,11 +184,19 @@ Found with_ttl(Found found, const json::object& object, const std::string& ttl_f
     return found;
 }
 
-Found with_expiry(Found found, const json::object& object, std::string_view spelled, const std::string& field) {
+Found with_expiry(Found found, const json::object& object, std::string_view spelled, const std::string& field,
+                  bool is_dynamodb) {
     if (field.empty() || found.kind != Found::Kind::record) return found;
     const json::value* time = object.if_contains(field);
-    if (time == nullptr || time->is_null()) return found;
     std::erase(found.unused, field);
+    if (time == nullptr || time->is_null()) return found;
+    // DynamoDB keeps an item whose TTL attribute is not a number, or lies more than five years in the past.
+    constexpr double five_years_s = 5 * 365.25 * 86'400;
+    if (is_dynamodb &&
+        (!time->is_number() || time->to_number<double>() < static_cast<double>(now_us()) / 1e6 - five_years_s)) {
+        for (Value& value : found.record.values) value.never_expires = true;
+        return found;
+    }
     Refusal unused;
     const auto why = set_expiry(*bytes_of(object, spelled, field, unused), found.record);
     return why ? refuse(why->reason, why->detail) : found;
@@ -208,7 +216,20 @@ Found record_of_object(const json::object& object, std::string_view text, std::v
         if (const auto why = other_dynamodb_output(object)) return refuse(why->reason);
     out.has_ttl =
         (!ttl_name.empty() && object.contains(ttl_name)) || (!expires_name.empty() && object.contains(expires_name));
-    return with_expiry(with_ttl(std::move(out), object, ttl_name), object, text, expires_name);
+    return with_expiry(with_ttl(std::move(out), object, ttl_name), object, text, expires_name, is_dynamodb);
+}
+
+Found record_of_item(const json::object& item, const std::string& key_field, const std::string& ttl_field,
+                     const MoreFields& more, const json::parse_options& options) {
+    if (key_field.empty())
+        return refuse("a DynamoDB item: name its partition key with --key-field, and any sort key with a second one",
+                      names_of(item));
+    std::string plain;
+    if (!append_plain_item(item, plain)) return refuse("a DynamoDB item with a malformed attribute");
+    boost::system::error_code error;
+    const json::value converted = json::parse(plain, error, {}, options);
+    if (error) return refuse("a DynamoDB item with a malformed attribute", error.message());
+    return record_of_object(converted.get_object(), plain, {key_field}, ttl_field, more, true);
 }
 
 }  // namespace
@@ -227,14 +248,9 @@ Found record_of(std::string_view text, const std::string& key_field, const std::
     if (!value.is_object()) return refuse("not a JSON object");
     const json::object* item = dynamodb_item(value.get_object());
     if (item == nullptr) return record_of_object(value.get_object(), text, {key_field}, ttl_field, more, false);
-    if (key_field.empty())
-        return refuse("a DynamoDB item: name its partition key with --key-field, and any sort key with a second one",
-                      names_of(*item));
-    std::string plain;
-    if (!append_plain_item(*item, plain)) return refuse("a DynamoDB item with a malformed attribute");
-    const json::value converted = json::parse(plain, error, {}, options);
-    if (error) return refuse("a DynamoDB item with a malformed attribute", error.message());
-    return record_of_object(converted.get_object(), plain, {key_field}, ttl_field, more, true);
+    Found out = record_of_item(*item, key_field, ttl_field, more, options);
+    out.is_item = true;
+    return out;
 }
 
 }  // namespace ashlar::cli::import

@@ -61,7 +61,7 @@ Found JsonRecords::record_in(std::string_view text) {
     met_record_ = met_record_ || out.kind == Found::Kind::record;
     met_ttl_ = met_ttl_ || out.has_ttl;
     for (const std::string& name : out.unused)
-        if (name == "ttl" ? ttl_field_.empty() : unused_.size() < names_most)
+        if (name == "ttl" ? ttl_field_.empty() && more_.expires.empty() : unused_.size() < names_most)
             unused_.insert(name.substr(0, name_bytes_most));
     return out;
 }

@@ -8,8 +8,10 @@
 namespace ashlar::cli::import {
 namespace {
 
-/// The years 2001 and 2128. A number outside them is in some other unit.
-constexpr double expiry_least_s = 1e9, expiry_most_s = 5e9;
+/// The year 2001 in seconds and in milliseconds. A number outside these bounds is in some other unit.
+constexpr double expiry_least_s = 1e9, expiry_most_s = 1e12;
+/// A time after the year 2128, such as 9999999999, is a way to say "never", and beyond the longest TTL.
+constexpr double never_s = 5e9;
 constexpr std::size_t shown_bytes = 60;
 
 }  // namespace
@@ -39,7 +41,7 @@ std::optional<Refusal> set_expiry(std::string_view text, Record& record) {
     if (seconds > 0 && seconds < expiry_least_s)
         return refusal("the expiry time looks like a duration: use --ttl-field for a TTL in seconds");
     for (Value& value : record.values) {
-        value.never_expires = seconds <= 0;
+        value.never_expires = seconds <= 0 || seconds > never_s;
         value.expires_us =
             value.never_expires ? std::nullopt : std::optional<std::int64_t>(std::llround(seconds * 1e6));
     }

@@ -46,6 +46,7 @@ struct Found {
     std::string settings;                  ///< a JSON object, in the first line of an export; else empty
     std::vector<std::string> unused = {};  ///< names of what it also has, and what is not stored
     bool has_ttl = false;                  ///< it has the member that --ttl-field or --expires-field names
+    bool is_item = false;                  ///< It comes from a DynamoDB export, in which every key is unique.
     std::uint64_t line = 0;                ///< where it begins, counted from 1
     std::uint64_t end_offset = 0;          ///< of the byte behind it
 };

@@ -27,6 +27,7 @@ Result<std::unique_ptr<SourceText>> SourceText::open(const Import& wanted) {
     if (!input) return input.failure();
     out->input_ = std::move(*input);
     watch_interrupts();
+    if (auto whole = out->input_->check_parts(); !whole) return whole.failure();
     Unpacked bytes = unpacked(out->input_->source());
     if (!bytes.flaw.empty()) return failed("cannot import " + wanted.file + ": " + bytes.flaw);
     Decoded text = decoded(std::move(bytes.source), wanted.encoding);
