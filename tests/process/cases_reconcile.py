@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import time
@@ -87,8 +88,47 @@ class BadDeployment(Plans):
         self.plan("t", "--copy-table", "old")
         self.run_all(self.source, "t", "put a 3", "remove b", "put c 3", "remove c")
         self.assertEqual(sorted(line for line in self.apply("--take", "changed,removed", code=6).splitlines() if line.startswith("skipped")),
-                         ["skipped\ta", "skipped\tb", "skipped\tc"])
+                         ["skipped\t%s\tchanged" % key for key in "abc"])
         self.assertEqual(self.values(self.source, "t"), {"a": "3", "d": "1"})
+
+    def test_a_key_whose_value_in_the_plan_has_expired_is_reported(self):
+        self.start()
+        for cli, value in (self.source, "bad"), (self.target, "good"):
+            self.run_all(cli, "default", "put a %s --ttl 1h" % value)
+        self.run_all(self.target, "default", "put gone good --ttl 1h")
+        self.plan("default")
+        with open(self.file) as plan:
+            aged = re.sub(r'"expires_us":\d+', '"expires_us":%d' % ((time.time() - 5) * 1e6), plan.read())
+        with open(self.file, "w") as plan:
+            plan.write(aged)
+        said = self.apply("--take", "changed,removed", code=6)
+        self.assertIn("skipped\ta\texpired\n", said)
+        self.assertIn("1 needed no change, 1 skipped", said)
+        self.assertEqual(self.values(self.source, "default"), {"a": "bad"})
+
+    def test_keys_that_cannot_be_merged_are_reported(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--resolver", "crdt")
+        self.run_all(self.source, "t", "update set --add x", "update gone --add x", "update count --increment 5")
+        self.restore_as("t", "old")
+        self.run_all(self.source, "t", "update set --remove x --add y", "remove gone", "update count --increment -3")
+        self.plan("t", "--copy-table", "old")
+        for totals in "1 written, 0 removed, 0 needed no change", "0 written, 0 removed, 1 needed no change":
+            said = self.apply("--merge", "changed,removed", code=6)
+            self.assertIn(totals + ", 2 skipped, 0 not chosen", said)
+            self.assertCountEqual(re.findall(r"skipped\t(\w+)\tunmergeable", said), ["gone", "count"])
+        self.assertEqual(self.values(self.source, "t"), {"set": '["x","y"]', "count": "2"})
+
+    def test_the_keys_that_an_incomplete_mirror_lacks_do_not_count_as_new(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        self.run_all(self.source, "t", "put old good")
+        ok(self.target, "table", "create", "t", "--read-only")  # The first snapshot then ends before it has copied anything.
+        self.assertIn("cannot write the key old", self.mirror("t", code=1))
+        self.run_all(self.source, "t", "put junk bad")
+        self.assertEqual(self.plan("t"), {"new": 1, "undecidable": 1})
+        self.apply("--take", "new")
+        self.assertEqual(list(self.values(self.source, "t")), ["old"])
 
     def test_tables_in_different_orders_are_compared_exactly(self):
         self.start()

@@ -39,8 +39,16 @@ constexpr std::array<std::array<const char*, 2>, mirror::kind_names.size()> kind
     {"changed in both", "lets the copy win"},
     {"not in the table: lost, or removed long ago", "brings the key back"},
     {"not in the copy: lost, or removed long ago", "removes the key"},
-    {"the times do not show which is newer", "lets the copy win"},
+    {"nothing shows which state is right", "lets the copy win"},
 }};
+
+/// What the operator can do about each mirror::Skip.
+constexpr std::array<const char*, mirror::skip_names.size()> skip_texts{
+    "some keys have changed since the plan was made: make a new plan to decide about them",
+    "some of the copy's values have expired since the plan was made: make a new plan to decide about their keys",
+    "some keys cannot be merged, because --merge only adds elements to existing sets and maps: use --take, or correct "
+    "them yourself",
+};
 
 void print_plan(const ReconcilePlan& wanted, const mirror::Findings& found, Session& session) {
     auto document = json_document();
@@ -143,12 +151,17 @@ Exit run(const ReconcileApply& wanted, Session& session) {
     watch_interrupts();
     mirror::ProcessHost host(session.out, nullptr, plan->table,
                              wanted.save_file.empty() ? wanted.file + ".saved.jsonl" : wanted.save_file);
-    mirror::Repair repair{wanted.takes, wanted.merges, [&session](const std::string& key) {
-                              auto document = json_document();
-                              add_bytes(document, "skipped_key", key);
-                              session.json ? session.document(document)
-                                           : session.out.line("skipped\t" + session.shown(key));
-                          }};
+    std::bitset<skip_texts.size()> reasons;
+    const auto print_skipped = [&](const std::string& key, mirror::Skip why) {
+        const auto place = static_cast<std::size_t>(why);
+        reasons.set(place);
+        auto document = json_document();
+        add_bytes(document, "skipped_key", key);
+        document["reason"] = mirror::skip_names.at(place);
+        session.json ? session.document(document)
+                     : session.out.line("skipped\t" + session.shown(key) + "\t" + mirror::skip_names.at(place));
+    };
+    mirror::Repair repair{wanted.takes, wanted.merges, print_skipped};
     const auto done = apply_plan(wanted, *plan, repair, host, session);
     if (!done && repair.written + repair.removed != 0)
         session.out.complain("the plan was applied only in part: run the same command again to resume");
@@ -167,9 +180,9 @@ Exit run(const ReconcileApply& wanted, Session& session) {
                          grouped(repair.removed) + " removed, " + grouped(repair.unchanged) + " needed no change, " +
                          grouped(repair.skipped) + " skipped, " + grouped(left) + " not chosen");
     }
-    if (repair.skipped == 0) return Exit::ok;
-    session.out.complain("the skipped keys have changed since the plan was made: make a new plan to decide about them");
-    return Exit::conflict;
+    for (std::size_t i = 0; i < skip_texts.size(); ++i)
+        if (reasons.test(i)) session.out.complain(skip_texts[i]);
+    return repair.skipped == 0 ? Exit::ok : Exit::conflict;
 }
 
 void kinds_option(Verb& verb, const char* name, mirror::Kinds& kinds, const std::string& about) {
@@ -250,7 +263,7 @@ void add_reconcile(Verb& ashlar) {
         return misused("choose the kinds of difference to apply with --take, such as --take lost-write,lost-removal");
     });
     apply.footer =
-        "Keys that have changed since the plan was made are skipped, and the exit code is then 6.\n"
+        "Keys that have changed since the plan was made or cannot be merged are skipped, and the exit code is then 6.\n"
         "To resume after an interruption, run the same command again.";
 }
 

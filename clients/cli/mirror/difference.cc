@@ -91,6 +91,8 @@ Difference without_value_at_target(const Entry& source, const Entry& target, con
         return at_source == Change::no
                    ? Difference{Kind::lost_removal, "the copy removed the key after the tables parted"}
                    : Difference{Kind::conflict, "the copy removed the key, and the table has changed it"};
+    if (at_source != Change::yes && !baseline.is_target_complete && baseline.is_for_plan)
+        return {Kind::undecidable, "the key is not new, but the copy is incomplete and may never have received it"};
     // The target's copy of a value with a TTL may simply have expired before a touch was mirrored.
     if (at_source == Change::yes || !baseline.is_target_complete || has_expiry(source))
         return {Kind::added, "the copy has not received the key", has_history(target)};

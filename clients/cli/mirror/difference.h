@@ -77,6 +77,7 @@ struct Baseline {
     bool is_target_complete = false;  ///< The target is not known to have lost any of those writes.
     bool is_source_complete = true;   ///< A key of which the source has no trace was removed, and not lost.
     bool has_merged = false;          ///< The source's sets and maps have been given the elements of the target's.
+    bool is_for_plan = false;         ///< An operator may remove the keys that count as new. A mirror only copies them.
     std::int64_t source_clock_us = 0;
     std::int64_t skew_us = 0;  ///< How far the target's clock is ahead of the source's.
 };

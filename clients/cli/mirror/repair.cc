@@ -1,5 +1,7 @@
 #include "mirror/repair.h"
 
+#include <variant>
+
 #include "mirror/crdts.h"
 #include "mirror/writer.h"
 
@@ -17,27 +19,29 @@ std::int64_t tombstone_us(const Entry& entry) {
     return entry.values.empty() && has_history(entry) ? std::max<std::int64_t>(entry.removed_us, 1) : 0;
 }
 
-/// Returns the write that carries out a step, or nothing if none is needed.
-std::optional<Entry> write_for(const Link& link, Entry wanted, const Entry& found, bool merges) {
-    if (merges) {
-        const auto gap = gap_between(found, wanted);
-        if (!gap || gap->missing.empty()) return std::nullopt;
-        // Without a causal context, the write only adds the missing elements and removes nothing.
-        wanted.context.clear();
-        wanted.values.front().value = gap->missing;
-        return wanted;
-    }
+/// Returns the write that carries out a step, why none can, or nothing if the key already has the wanted state.
+std::variant<std::monostate, Skip, Entry> write_for(const Link& link, Entry wanted, const Entry& found, bool merges) {
     const bool is_removal = wanted.values.empty();
     fit_to_table(wanted.values, link.source.kind, link.state(Side::source).clock_us);
-    if (wanted.values.empty() != is_removal || is_mirrored(wanted.values, found.values)) return std::nullopt;
-    wanted.context = context_to_replace(found, link.source.kind);
+    if (is_mirrored(wanted.values, found.values)) return {};
+    if (wanted.values.empty() != is_removal) return Skip::expired;
+    if (!merges) {
+        wanted.context = context_to_replace(found, link.source.kind);
+        return wanted;
+    }
+    const auto gap = gap_between(found, wanted);
+    if (!gap) return Skip::unmergeable;
+    if (gap->missing.empty()) return {};
+    // Without a causal context, the write only adds the missing elements and removes nothing.
+    wanted.context.clear();
+    wanted.values.front().value = gap->missing;
     return wanted;
 }
 
 Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repair) {
-    const auto skip = [&repair](const std::string& key) {
+    const auto skip = [&repair](const std::string& key, Skip why) {
         ++repair.skipped;
-        repair.on_skipped(key);
+        repair.on_skipped(key, why);
     };
     std::vector<std::string> keys;
     for (const Step& step : steps) keys.push_back(step.wanted.key);
@@ -47,12 +51,14 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
     for (std::size_t i = 0; i < steps.size(); ++i) {
         const Entry& now = (*found)[i];
         auto write = write_for(link, steps[i].wanted, now, !repair.takes.has(steps[i].kind));
-        if (!write) {
+        if (std::holds_alternative<std::monostate>(write)) {
             ++repair.unchanged;
         } else if (dated_hash_of(now) != steps[i].seen_hash || tombstone_us(now) > steps[i].seen_removed_us) {
-            skip(keys[i]);
+            skip(keys[i], Skip::changed);
+        } else if (const Skip* why = std::get_if<Skip>(&write)) {
+            skip(keys[i], *why);
         } else {
-            writes.push_back(std::move(*write));
+            writes.push_back(std::get<Entry>(std::move(write)));
             replaced.push_back(now);
         }
     }
@@ -66,7 +72,7 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
             const auto after = link.read(Side::source, {&writes[i].key, 1});
             if (!after) return after.failure();
             if (!is_mirrored(writes[i].values, after->front().values)) {
-                skip(writes[i].key);
+                skip(writes[i].key, Skip::changed);
                 continue;
             }
         }
@@ -83,9 +89,7 @@ Step step_for(const DifferingKey& key) {
 }
 
 Result<Done> Repair::apply(Link& link, std::vector<Step> steps) {
-    std::erase_if(steps, [this](const Step& step) {
-        return !takes.has(step.kind) && !(merges.has(step.kind) && gap_between(step.wanted, step.wanted));
-    });
+    std::erase_if(steps, [this](const Step& step) { return !takes.has(step.kind) && !merges.has(step.kind); });
     for (std::span rest(steps); !rest.empty();) {
         if (link.host.is_interrupted()) return failed("interrupted");
         const std::size_t size = std::min(rest.size(), link.source.batch_max);

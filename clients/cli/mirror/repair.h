@@ -30,16 +30,21 @@ struct Kinds : std::bitset<kind_names.size()> {
     bool has(Kind kind) const { return test(static_cast<std::size_t>(kind)); }
 };
 
+/// Why a key of a chosen kind was left as it is.
+enum class Skip : std::uint8_t { changed, expired, unmergeable };
+inline constexpr std::array skip_names{"changed", "expired", "unmergeable"};
+
 struct Repair {
     /// Applies those steps that have one of the chosen kinds.
     Result<Done> apply(Link& link, std::vector<Step> steps);
 
     Kinds takes = {};   ///< These keys get the target's state.
     Kinds merges = {};  ///< Of these, the sets and maps get the elements that only the target has.
-    std::function<void(const std::string& key)> on_skipped = [](const std::string&) {};
+    std::function<void(const std::string& key, Skip why)> on_skipped = [](const std::string&, Skip) {};
     std::int64_t written = 0, removed = 0;
-    std::int64_t unchanged = 0;  ///< Keys that needed no write, or whose values at the target have expired meanwhile.
-    std::int64_t skipped = 0;    ///< Keys that have changed since the comparison.
+    std::int64_t unchanged = 0;  ///< Keys that already had the wanted state.
+    /// Keys that have changed since the comparison, whose values at the target have expired, or that cannot be merged.
+    std::int64_t skipped = 0;
 };
 
 }  // namespace ashlar::cli::mirror

@@ -249,8 +249,9 @@ Result<Findings> compare_remotes(const Share& share, Remotes& remotes, Link& lin
     auto done = open_source(remotes, link);
     if (done) done = open_table(link, Side::target, remotes.target);
     if (done) done = check_distinct(remotes);
-    const auto baseline = done ? find_baseline(share, remotes, link) : done.failure();
+    auto baseline = done ? find_baseline(share, remotes, link) : done.failure();
     if (!baseline) return baseline.failure();
+    baseline->is_for_plan = true;
     auto findings =
         compare_tables(link, *baseline, on_batch, may_have_mirror(link) ? std::optional(share) : std::nullopt);
     return findings || link.check_clocks() ? findings

@@ -84,9 +84,10 @@ Entry removed_at(std::int64_t removed_s) {
 
 const Entry no_trace;
 /// The recovery point is at 100 s, and the source's clock shows 200 s.
-const Baseline mirrored{100'000'000, {}, true, false, false, 200'000'000};
+const Baseline mirrored{100'000'000, {}, true, false, false, false, 200'000'000};
 /// The recovery point was at 100 s, the promotion at 110 s, and the reverse mirror began at 150 s.
-const Baseline failback{110'000'000, Fork{110'000'000, 100'000'000, 150'000'000}, true, true, false, 200'000'000};
+const Baseline failback{110'000'000, Fork{110'000'000, 100'000'000, 150'000'000}, true, true, false, false,
+                        200'000'000};
 
 std::string kind_of(const Baseline& baseline, const Entry& source, const Entry& target) {
     return name_of(difference_of(source, target, baseline).kind);
