@@ -53,11 +53,11 @@ struct CapacityAdvice {
     std::uint32_t step = 1;
     NodeResource resource = NodeResource::processor;  ///< The scarcest resource.
     std::uint32_t busy_milli = 0;
-    std::string sentence;              ///< The advice as text for the operator.
-    std::vector<std::string> waiting;  ///< The names of the nodes that are waiting to join.
+    std::string sentence;                ///< The advice as text for the operator.
+    std::vector<std::string> waiting;    ///< The names of the nodes that are waiting to join.
     std::vector<std::string> removable;  ///< In the state `ample`, the nodes that could be removed.
-    std::vector<std::string> down;     ///< The names of the members that are down and not force-removed.
-    std::vector<std::string> leaving;  ///< The names of the members that are leaving.
+    std::vector<std::string> down;       ///< The names of the members that are down and not force-removed.
+    std::vector<std::string> leaving;    ///< The names of the members that are leaving.
     /// If set, `have` and `wanted` count machines instead of nodes, and `waiting` and `removable` name machines.
     bool counts_machines = false;
 };

@@ -24,8 +24,8 @@ struct CapacityNode {
     /// How much of its request slots or of its latency budget the node uses, whichever is higher, in thousandths.
     std::uint32_t load_milli = 0;
     std::uint64_t data_bytes = 0;
-    std::string hot_key;        ///< A description such as "'cart:7' of table orders", or empty.
-    bool is_group_hot = false;  ///< Whether `hot_key` names a key group.
+    std::string hot_key;            ///< A description such as "'cart:7' of table orders", or empty.
+    bool is_group_hot = false;      ///< Whether `hot_key` names a key group.
     bool reports_resources = true;  ///< False for nodes of 0.15.0 and earlier, which report only their processor.
     bool is_down = false;
     bool is_refused = false;  ///< The node runs, but with incompatible plugins or protocols (member/compatibility.h).

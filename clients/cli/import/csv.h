@@ -17,9 +17,9 @@ namespace ashlar::cli::import {
 
 struct CsvColumns {
     std::string key, value;
-    char delimiter = 0;             ///< 0: seen from the file
-    std::uint64_t header_line = 0;  ///< 0: seen from the file
-    bool any_bytes = false;         ///< fields need not be UTF-8
+    char delimiter = 0;                    ///< 0: seen from the file
+    std::uint64_t header_line = 0;         ///< 0: seen from the file
+    bool any_bytes = false;                ///< fields need not be UTF-8
     std::optional<bool> has_escapes = {};  ///< Whether a backslash escapes the next character, if the user has said so.
     MoreFields more = {};
 };

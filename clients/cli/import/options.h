@@ -16,7 +16,7 @@ struct Import {
     std::string format;       ///< json, csv or control. If empty, it is detected from the file's name or content.
     std::string key_field;    ///< The value of --key-field or --key-column.
     std::vector<std::string> more_key_fields;  ///< The values of their repetitions.
-    std::string ttl_field;    ///< Only for JSON.
+    std::string ttl_field;                     ///< Only for JSON.
     std::string expires_field;
     std::string escape;  ///< Only for CSV: backslash, none, or empty if the user has not said.
     std::string value_column, key_prefix, state_file, acked_file;

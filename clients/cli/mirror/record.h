@@ -40,11 +40,11 @@ struct Progress {
 
 /// A stop is a mirror's refusal to continue until an operator has decided about possible data loss.
 struct Stop {
-    std::string reason;            ///< Empty if the mirror has not stopped.
-    std::string id;                ///< The argument for --accept-loss, which is valid for one attempt.
-    bool has_lost_data = false;    ///< There is evidence that the source has lost data.
-    bool offers_merge = false;     ///< A second --copy-back would add the missing elements of sets and maps.
-    std::int64_t lost_keys = 0;    ///< How many keys were missing when that evidence was found.
+    std::string reason;          ///< Empty if the mirror has not stopped.
+    std::string id;              ///< The argument for --accept-loss, which is valid for one attempt.
+    bool has_lost_data = false;  ///< There is evidence that the source has lost data.
+    bool offers_merge = false;   ///< A second --copy-back would add the missing elements of sets and maps.
+    std::int64_t lost_keys = 0;  ///< How many keys were missing when that evidence was found.
     /// The loss that was reported to the operator. --accept-loss accepts no more than this. `counts` has the number of
     /// keys for each Kind, and `recoveries` says how often the source had recovered from a lost majority.
     std::vector<std::int64_t> counts;

@@ -58,10 +58,10 @@ struct ReplicaRequest {
 struct Buffers {
     Bytes key;
     Bytes value;
-    Bytes seen;      ///< The causal context on which the write builds.
-    Bytes entry;     ///< The entry that the other replicas are asked to store.
-    Bytes gathered;  ///< The merge of the entries that a read has received.
-    Bytes written;   ///< The causal context of the finished write.
+    Bytes seen;                       ///< The causal context on which the write builds.
+    Bytes entry;                      ///< The entry that the other replicas are asked to store.
+    Bytes gathered;                   ///< The merge of the entries that a read has received.
+    Bytes written;                    ///< The causal context of the finished write.
     LargeEntries::Claim large_claim;  ///< Covers `entry` and `gathered` if they are large.
     Quorum quorum;
     std::vector<ReplicaRequest> asks;        ///< The requests of the current read or write.
