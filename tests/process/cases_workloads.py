@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from xml.etree import ElementTree
@@ -15,6 +16,10 @@ SCRIPTS = os.path.join(ROOT, "tests", "bench")
 # At this rate and duration, the benchmark sends a single request, so even a busy machine keeps up.
 TINY = ["--keys", "300", "--seconds", "1", "--rate", "1", "--set", "repair.convergence_target=3s",
         "--set", "partitioner.equal_partitions.partitions=16"]
+sys.path.append(os.path.join(SCRIPTS, "workloads"))
+from endurance_report import summarise
+from phases import Data, problems_of
+from table_load import plan_tables
 
 
 def run(script, *options):
@@ -78,12 +83,50 @@ class Workloads(unittest.TestCase):
 
     def test_the_endurance_benchmark_records_and_plots_a_sample_for_each_minute(self):
         with tempfile.NamedTemporaryFile(suffix=".svg") as chart:
-            document = self.in_a_cgroup("workloads/endurance.py", "--minutes", "2", "--rate", "1", "--chart", chart.name)
+            document = self.in_a_cgroup("workloads/endurance.py", "--minutes", "2", "--rate", "3", "--tables", "3", "--backup-interval", "2",
+                                        "--scrub-interval", "1", "--settle", "0", "--chart", chart.name)
             lines = ElementTree.parse(chart.name).findall(".//{*}polyline")
         self.assertEqual([one["minute"] for one in document["minutes"]], [1, 2])
         self.assertEqual([len(line.get("points").split()) for line in lines], [2] * 6)
+        self.assertEqual([(table["keys"], table["ttl_s"]) for table in document["tables"]], [(221, None), (55, None), (24, 2)])
+        self.assertGreater(min(table["all"]["answered"] for table in document["tables"][1:]), 0)
+        self.assertGreater(document["scrubbed_bytes"], 0)
+        self.assertGreater(document["backups"][0]["bytes_copied"], 0)
+        self.assertTrue(any(name.startswith("ashlar_requests_total") for name in document["minutes"][0]["node"]))
+        self.assertTrue(document["summary"]["memory_is_within_limit"])
+        text = subprocess.run([os.path.join(SCRIPTS, "workloads/endurance_report.py")], input=json.dumps(document), capture_output=True, text=True, check=True)
+        self.assertIn(f"{len(document['backups'])} backups were completed", text.stdout)
 
     def test_tools_bench_rejects_the_removed_earlier_option(self):
         ran = subprocess.run([os.path.join(ROOT, "tools", "bench"), "--earlier", BUILD], capture_output=True, text=True, timeout=PATIENCE_S)
         self.assertEqual(ran.returncode, 2)
         self.assertRegex(ran.stderr, r"\Atools/bench: --earlier has been removed[^\n]*\n\Z")
+
+
+class EnduranceRules(unittest.TestCase):
+    def summary(self, p99s_ms, residents_mib, peak_mib=900):
+        minutes = [{"minute": number, "p99_ms": p99_ms, "resident_mib": resident_mib, "node": {}}
+                   for number, (p99_ms, resident_mib) in enumerate(zip(p99s_ms, residents_mib), 1)]
+        return summarise({"minutes": minutes, "memory_mib": 1000, "peak_resident_mib": peak_mib})
+
+    def test_the_worst_minute_is_compared_with_the_median(self):
+        summary = self.summary([2, 1, 8, 2, 3], [500] * 5)
+        self.assertEqual((summary["worst_minute"], summary["p99_ratio"], summary["p99_is_steady"]), (3, 4, False))
+        self.assertTrue(self.summary([2, 1, 6, 2, 3], [500] * 5)["p99_is_steady"])
+
+    def test_only_the_second_half_decides_whether_memory_is_level(self):
+        for residents_mib, rise_mib, is_level in ([100, 300, 500, 700, 730, 710], 10, True), ([700, 700, 700, 700, 715, 730], 30, False):
+            summary = self.summary([1] * 6, residents_mib)
+            self.assertEqual((summary["memory_rise_mib"], summary["memory_is_level"]), (rise_mib, is_level))
+        summary = self.summary([1], [500], peak_mib=1001)
+        self.assertEqual((summary["memory_is_level"], summary["memory_is_within_limit"]), (None, False))
+
+    def test_the_tables_share_all_keys_and_requests(self):
+        tables = plan_tables(50, Data(9_000_000, 4000), 2000, 64, 1800)
+        self.assertEqual((sum(table.data.keys for table in tables), sum(table.rate for table in tables)), (9_000_000, 2000))
+        self.assertEqual((tables[0].data.keys // 100_000, tables[-1].data.keys // 100, tables[-1].rate), (55, 22, 1))
+        self.assertEqual(sum(table.ttl_s == 1800 for table in tables), 16)
+
+    def test_a_ttl_excuses_missing_values_but_not_stale_ones(self):
+        report = {"failures": {}, "checks": {"wrong": 0, "missing": 1, "outdated": 2, "absent": 3}}
+        self.assertEqual((len(problems_of(report)), problems_of(report, expires=True)), (3, ["2 values were outdated"]))

@@ -13,7 +13,7 @@ import sys
 from typing import NamedTuple
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "workloads"))
-import chart
+import line_chart
 
 TARGET = 0.6
 MINUTES_MOST = 366 * 1440
@@ -101,7 +101,7 @@ def draw(loads: list[float], replays: dict[str, Replay]) -> str:
     load = line([value / TARGET for value in loads])
     nodes = {name: line(replays[name].nodes) for name in ("ashlar", "hpa")}
     highest = max(count for points in nodes.values() for _, count in points)
-    return chart.chart("days", [chart.Panel(POLICIES[name], {"load (in nodes at 60%)": load, "serving nodes": nodes[name]}, highest) for name in nodes])
+    return line_chart.chart("days", [line_chart.Panel(POLICIES[name], {"load (in nodes at 60%)": load, "serving nodes": nodes[name]}, highest) for name in nodes])
 
 
 def parse_arguments() -> argparse.Namespace:

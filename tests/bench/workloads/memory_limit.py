@@ -41,7 +41,8 @@ def files_in(directory: str) -> Iterator[int]:
 
 
 def disk_bytes(directory: str) -> int:
-    return sum(os.fstat(file).st_blocks * 512 for file in files_in(directory))
+    """Counts a file with several names once, because the checkpoint of a backup links to the SSTables."""
+    return 512 * sum({status.st_ino: status.st_blocks for status in map(os.fstat, files_in(directory))}.values())
 
 
 def evict(directory: str) -> None:

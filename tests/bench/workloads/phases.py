@@ -26,15 +26,20 @@ def progress(text: str) -> None:
     print(time.strftime("%H:%M:%S"), text, file=sys.stderr, flush=True)
 
 
-def problems_of(report: Figures) -> list[str]:
-    """Everything in a report of `ashlar bench` that invalidates it. Every key was loaded, so an absent key is a wrong response."""
+def problems_of(report: Figures, expires: bool = False) -> list[str]:
+    """Everything in a report of `ashlar bench` that invalidates it. Every key was loaded, so an absent key is a wrong response unless it `expires`."""
+    checks = ("wrong", "outdated") if expires else ("wrong", "missing", "outdated", "absent")
     out = [f"{count:,} requests failed ({reason})" for reason, count in report["failures"].items()]
-    return out + [f"{report['checks'][check]:,} values were {check}" for check in ("wrong", "missing", "outdated", "absent") if report["checks"][check]]
+    return out + [f"{report['checks'][check]:,} values were {check}" for check in checks if report["checks"][check]]
+
+
+def bench_command(store: Store, data: Data, *options: str) -> list[str]:
+    return [harness().ASHLAR, "bench", "--json", "--timeout", "30s", *store.address, "--keys", str(data.keys), "--value-bytes", str(data.value_bytes),
+            *options]
 
 
 def bench(store: Store, data: Data, *options: str) -> Figures:
-    ran = subprocess.run([harness().ASHLAR, "bench", "--json", "--timeout", "30s", *store.address, "--keys", str(data.keys),
-                          "--value-bytes", str(data.value_bytes), *options], capture_output=True, text=True, check=False, env=harness().clean_environment())
+    ran = subprocess.run(bench_command(store, data, *options), capture_output=True, text=True, check=False, env=harness().clean_environment())
     report: Figures = json.loads(ran.stdout or "{}")
     problems = problems_of(report) if "checks" in report else []
     if problems or ran.returncode != 0:
@@ -94,6 +99,12 @@ def ratio_text(figure: float | None) -> str:
 def positive(text: str) -> int:
     if not text.isdigit() or int(text) == 0:
         raise argparse.ArgumentTypeError(f"'{text}' is not a whole number above 0")
+    return int(text)
+
+
+def whole_number(text: str) -> int:
+    if not text.isdigit():
+        raise argparse.ArgumentTypeError(f"'{text}' is not a whole number")
     return int(text)
 
 

@@ -3,6 +3,7 @@
 import abc
 import collections
 import contextlib
+import copy
 import http.client
 import os
 import pathlib
@@ -76,13 +77,24 @@ class Ashlar(Store):
             daemon.command = [*launcher, *daemon.command]
         self.cluster.start()
         self.directory = workspace.path
-        created = harness().Cli(daemons[0])("table", "create", TABLE, "--replicas", str(nodes), *(["--ttl", ttl] if ttl else []))
-        if created.returncode != 0:
-            raise InvalidRun("cannot create the table: " + created.stderr.decode().strip())
-        self.cluster.wait_table(TABLE)
+        self.create_table(TABLE, ttl)
         self.title = "Ashlar, 1 node" if nodes == 1 else f"Ashlar, {nodes} nodes"
         self.pids = [daemon.process.pid for daemon in daemons]
         self.address = ["--endpoints", ",".join(daemon.endpoint for daemon in daemons), "--admin", daemons[0].admin_endpoint, "--table", TABLE]
+
+    def create_table(self, name: str, ttl: str) -> None:
+        """The name must begin with TABLE, or background_work() ignores the table."""
+        daemons = self.cluster.daemons
+        created = harness().Cli(daemons[0])("table", "create", name, "--replicas", str(len(daemons)), *(["--ttl", ttl] if ttl else []))
+        if created.returncode != 0:
+            raise InvalidRun("cannot create the table: " + created.stderr.decode().strip())
+        self.cluster.wait_table(name)
+
+    def on_table(self, name: str) -> "Ashlar":
+        """Returns the same nodes with an address that points at another table."""
+        other = copy.copy(self)
+        other.address = [*self.address[:-1], name]
+        return other
 
     def restart(self, *arguments: str) -> None:
         for daemon in self.cluster.daemons:
@@ -102,7 +114,7 @@ class Ashlar(Store):
         for status in self.cluster.statuses():
             if any(node.hints_owed for node in status.nodes):
                 return "hinted handoff"
-            if any(table.never_proven or table.oldest_ms > since_load_ms for table in status.convergence if table.table == TABLE):
+            if any(table.never_proven or table.oldest_ms > since_load_ms for table in status.convergence if table.table.startswith(TABLE)):
                 return "anti-entropy"
         # The engine counts a compaction only when it ends, so watch the thread that runs it.
         before = self.usage()
