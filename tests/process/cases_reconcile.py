@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -18,6 +19,7 @@ class Plans(TwoSites):
     def plan(self, table, *more):
         """Makes a plan, by default with the other site as the copy, and returns the kinds that it has found."""
         self.file = self.workspace.file("plan")
+        pathlib.Path(self.file).unlink(missing_ok=True)
         made = json.loads(ok(self.source, "reconcile", "plan", table, *(more or ("--copy", self.west.endpoint)), "-o", self.file, "--json"))
         return {kind: count for kind, count in made["kinds"].items() if count}
 
@@ -138,6 +140,26 @@ class BadDeployment(Plans):
         fill(self.source, "t", keys[:-7])
         fill(self.target, "t", keys[3:])
         self.assertEqual(self.plan("t"), {"new": 3, "removed": 7})
+
+    def test_a_plan_replaces_neither_saved_values_nor_an_earlier_plan(self):
+        self.start()
+        self.run_all(self.source, "default", "put a bad")
+        self.run_all(self.target, "default", "put a good", "put gone good")
+        self.plan("default")
+        self.apply("--take", "changed")
+        plan, saved, link, empty = (pathlib.Path(self.file + end) for end in ("", ".saved.jsonl", ".link", ".empty"))
+        link.symlink_to(saved)
+        command = "reconcile", "plan", "default", "--copy", self.west.endpoint, "-o"
+        for path in plan, saved, link:
+            with self.subTest(path.name):
+                before = path.read_bytes()
+                done = self.source(*command, str(path))
+                self.assertEqual((done.returncode, path.read_bytes()), (1, before), done.stderr)
+                self.assertIn(b"already exists", done.stderr)
+        empty.touch()
+        for path in str(empty), os.devnull:
+            self.assertIn("1 differs", ok(self.source, *command, path))
+        self.assertIn("1 written, 0 removed, 1 needed no change", self.apply("--take", "changed,removed"))
 
     def test_nothing_is_changed_without_a_choice_a_whole_plan_the_right_table_and_a_saved_copy(self):
         self.start()

@@ -77,6 +77,11 @@ void print_plan(const ReconcilePlan& wanted, const mirror::Findings& found, Sess
 }
 
 Exit run(const ReconcilePlan& wanted, Session& session) {
+    // Saved values may be a last copy. So may those in an earlier plan, which is also needed to resume applying it.
+    std::error_code has_no_size;
+    if (std::filesystem::file_size(wanted.file, has_no_size) != 0 && !has_no_size)
+        return session.fail(failed(escape(wanted.file) + " already exists, and a plan never replaces a file: name "
+                                                         "another one, or remove it if you no longer need it"));
     const auto file = OutputFile::open(wanted.file);
     if (!file) return session.fail(file.failure());
     Session copy(wanted.tables.into, session.out);
@@ -216,7 +221,7 @@ void add_reconcile_plan(Verb& verb) {
         .offers(Offers::files);
     verb.option("--copy-plaintext", &typed.is_plaintext, "Connect to the copy without TLS").excludes("--copy-tls-dir");
     verb.bytes("--prefix", asked.prefix, "Compare only the keys with this prefix", "prefix");
-    verb.option("-o,--output", &asked.file, "Write the plan to this file")
+    verb.option("-o,--output", &asked.file, "Write the plan to this new file")
         .required()
         .called("FILE")
         .offers(Offers::files);
