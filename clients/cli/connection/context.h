@@ -1,6 +1,6 @@
-// Reads the causal contexts that nodes give to clients, for the facts that older nodes do not report in any other way,
-// and for the writers of a key, which no node does. Only this file of the command knows their format, which
-// client_context.h in the kernel describes. tests/unit/server/mirrors checks it against the real encoder.
+// Causal contexts are opaque to clients, and opened_context() is the only function of the command that knows their
+// format (client_context.h in the kernel). Do not use it for anything that a node reports in a field.
+// tests/unit/server/mirrors checks it against the real encoder.
 #pragma once
 
 #include <optional>
@@ -9,30 +9,24 @@
 
 namespace ashlar::cli {
 
-/// The decoded fields of a causal context. The views point into the encoded bytes.
-struct OpenedContext {
-    /// Whether anything was ever written to the key, as far as its replicas remember.
-    bool has_history() const {
-        kit::Reader in(causal);
-        return stamp_us != 0 || kit::ContextCursor(in).next();
-    }
+/// The facts that only a causal context reveals. The views point into the encoded bytes.
+class OpenedContext {
+public:
+    /// Whether anything was ever written to the key, as far as its replicas remember. Nodes before 0.16.0 and the
+    /// change feed show a tombstone in no other way.
+    bool has_history() const { return stamp_us != 0 || has_actors_; }
+    /// Returns the latest dot of each coordinator that has written the key, in their order. No node reports these.
+    const std::vector<Dot>& last_dots() const { return last_dots_; }
 
-    /// Returns the latest dot of each coordinator that has written the key, sorted by coordinator. A context may fold
-    /// the coordinators of past epochs into one entry (kit::past_actor), which is skipped.
-    std::vector<Dot> last_dots() const {
-        std::vector<Dot> out;
-        kit::Reader in(causal);
-        for (kit::ContextCursor at(in); at.next();) {
-            Dot last{at.actor(), at.base()};
-            while (const std::uint64_t counter = at.dot()) last.counter = counter;
-            if (last.actor.node != kit::past_actor.node) out.push_back(last);
-        }
-        return out;
-    }
-
-    View table_id, resolver_tag;
-    View causal;
+    View table_id;              ///< Nodes before 0.12.0 report it in no other way.
+    View resolver_tag;          ///< No node reports a table's resolver on the client port.
     std::int64_t stamp_us = 0;  ///< Set only in last-write-wins tables.
+
+private:
+    friend std::optional<OpenedContext> opened_context(View context);
+
+    bool has_actors_ = false;
+    std::vector<Dot> last_dots_;
 };
 
 /// Decodes a client's causal context. Returns nothing if the format is unknown.
@@ -47,7 +41,14 @@ inline std::optional<OpenedContext> opened_context(View context) {
     if (format >= of_key) in.u64();
     if (format == stamped || format == of_key_stamped) out.stamp_us = in.i64();
     if (in.bad() || format < plain || format > of_key_stamped || in.left() < checksum_bytes) return std::nullopt;
-    out.causal = in.bytes(in.left() - checksum_bytes);
+    kit::Reader causal(in.bytes(in.left() - checksum_bytes));
+    for (kit::ContextCursor at(causal); at.next();) {
+        out.has_actors_ = true;
+        Dot last{at.actor(), at.base()};
+        while (const std::uint64_t counter = at.dot()) last.counter = counter;
+        // A context may fold the coordinators of past epochs into one entry.
+        if (last.actor.node != kit::past_actor.node) out.last_dots_.push_back(last);
+    }
     return out;
 }
 
