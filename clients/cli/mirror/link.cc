@@ -95,11 +95,8 @@ Result<Done> Link::read_batch(Side side, std::span<const std::string> keys, std:
 
 Result<std::vector<Entry>> Link::read(Side side, std::span<const std::string> keys) {
     std::vector<Entry> out;
-    while (!keys.empty()) {
-        const std::size_t size = std::min(keys.size(), table(side).batch_max);
-        if (auto done = read_batch(side, keys.first(size), out); !done) return done.failure();
-        keys = keys.subspan(size);
-    }
+    for (const auto batch : batches_of(keys, table(side)))
+        if (auto done = read_batch(side, batch, out); !done) return done.failure();
     return out;
 }
 

@@ -48,7 +48,16 @@ struct Fence {
     std::optional<std::int64_t> until_us;
 };
 
-using Outcomes = std::vector<Result<Done>>;
+/// Gives a key these values, replacing what the context covers.
+struct Write : Entry {
+    explicit Write(Entry entry) : Entry(std::move(entry)) {}
+
+    /// Only tells a serial table that the key is a copy, as every write does, and leaves its value and write time
+    /// alone.
+    bool only_marks = false;
+    Result<Done> outcome = Done{};  ///< ERROR_CONFLICT means that the key must be read again.
+};
+using Writes = std::span<Write* const>;
 
 /// The source table or the target table. Calls fail if the table's name now refers to a different table.
 class Table {
@@ -58,14 +67,8 @@ public:
     /// Reads up to `batch_max` keys from a strict quorum. Without keys, it returns only the state.
     virtual Result<Reading> read(std::span<const std::string> keys) = 0;
     virtual Result<Page> list(const std::optional<std::string>& page, bool with_hashes) = 0;
-    /// Writes each entry's values, replacing what its context covers. An outcome of ERROR_CONFLICT means that the key
-    /// must be read again. Without a fence, the writes are those of an ordinary client.
-    virtual Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
-                                   const std::string& request_id) = 0;
-    /// Tells a serial table that the entries' keys are copies, as write() does, but leaves their values and write times
-    /// as they are.
-    virtual Result<Outcomes> mark_as_copies(std::span<const Entry> entries, const std::optional<Fence>& fence,
-                                            const std::string& request_id) = 0;
+    /// Sets the outcome of each write that fails. Without a fence, the writes are those of an ordinary client.
+    virtual Result<Done> write(Writes writes, const std::optional<Fence>& fence, const std::string& request_id) = 0;
     virtual void try_another_node() = 0;
     /// A counter that rises whenever a call uses a new connection to the table's cluster.
     virtual std::int64_t connections() const = 0;
@@ -75,6 +78,15 @@ public:
     client::TableKind kind = client::TableKind::unknown;
     std::size_t batch_max = 1;
 };
+
+/// Divides items into batches that are small enough for one call to the table.
+template <class Item>
+std::vector<std::span<Item>> batches_of(std::span<Item> items, const Table& table) {
+    std::vector<std::span<Item>> out;
+    for (; !items.empty(); items = items.subspan(out.back().size()))
+        out.push_back(items.first(std::min(items.size(), table.batch_max)));
+    return out;
+}
 
 class Feed {
 public:

@@ -162,7 +162,7 @@ Result<Page> RemoteTable::list(const std::optional<std::string>& page, bool with
     return out;
 }
 
-WriteRules RemoteTable::write_rules(const std::optional<Fence>& fence, const std::string& request_id) const {
+Result<Done> RemoteTable::write(Writes writes, const std::optional<Fence>& fence, const std::string& request_id) {
     WriteRules rules{name, options, request_id, kind == client::TableKind::serial, holds_crdts, entry_bytes_max_, 0};
     rules.options.__isset.mirror_term = false;
     // A write without a fence is a repair, which must not overwrite a concurrent write. In a last-write-wins table,
@@ -176,19 +176,8 @@ WriteRules RemoteTable::write_rules(const std::optional<Fence>& fence, const std
         // The table is marked as a mirror target, so its nodes are new enough to replace a CRDT in a single operation.
         rules.replacement_bytes_max = std::min(frame_bytes_max_ / 2, whole_crdt_bytes_max);
     }
-    return rules;
-}
-
-Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::optional<Fence>& fence,
-                                    const std::string& request_id) {
-    WriteRules rules = write_rules(fence, request_id);
     if (std::exchange(last_request_id_, request_id) == request_id) rules.options.__set_repeated(true);
-    return write_entries(session, rules, entries);
-}
-
-Result<Outcomes> RemoteTable::mark_as_copies(std::span<const Entry> entries, const std::optional<Fence>& fence,
-                                             const std::string& request_id) {
-    return mark_entries(session, write_rules(fence, request_id), entries);
+    return send_writes(session, rules, writes);
 }
 
 RemoteRecords::RemoteRecords(Session& session, std::string target)
@@ -210,8 +199,8 @@ Result<std::vector<Entry>> RemoteRecords::read() {
         // that were never committed.
         auto page = table.list(next, false);
         if (!page) return page.failure();
-        for (std::span rest(page->keys); !rest.empty(); rest = rest.subspan(std::min(rest.size(), table.batch_max))) {
-            auto reading = table.read(rest.first(std::min(rest.size(), table.batch_max)));
+        for (const auto keys : batches_of(std::span(page->keys), table)) {
+            auto reading = table.read(keys);
             if (!reading) return reading.failure();
             for (Entry& entry : reading->entries)
                 if (!entry.values.empty()) out.push_back(std::move(entry));

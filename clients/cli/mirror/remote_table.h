@@ -19,10 +19,7 @@ public:
 
     Result<Reading> read(std::span<const std::string> keys) override;
     Result<Page> list(const std::optional<std::string>& page, bool with_hashes) override;
-    Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
-                           const std::string& request_id) override;
-    Result<Outcomes> mark_as_copies(std::span<const Entry> entries, const std::optional<Fence>& fence,
-                                    const std::string& request_id) override;
+    Result<Done> write(Writes writes, const std::optional<Fence>& fence, const std::string& request_id) override;
     void try_another_node() override { session.data.move_on(); }
     std::int64_t connections() const override { return session.data.connections(); }
 
@@ -35,7 +32,6 @@ public:
 private:
     Result<thrift::MultiGetResponse> multi_get(std::vector<std::string> keys);
     Result<Reading> read_state();
-    WriteRules write_rules(const std::optional<Fence>& fence, const std::string& request_id) const;
     Failure replaced() const;
     /// Returns a key to read when only the table's identity matters. It varies, in case one key's replicas are down.
     std::string probe_key() { return "-" + std::to_string(probes_++); }

@@ -8,17 +8,16 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-using Expiry = import::Expiry;
-using KeyWrite = import::KeyStep;
+using import::Expiry, import::KeyStep;
 
 /// The number of requests that are sent before their responses are read.
 constexpr std::size_t writes_in_flight = 200;
 
-/// The writes of one entry. Each is sent after the one before it has been acknowledged.
-struct KeyWrites {
-    std::size_t place = 0;
-    std::string key, context;
-    std::vector<KeyWrite> writes = {};
+/// The steps of one write. Each is sent after the one before it has been acknowledged.
+struct KeySteps {
+    Write* write;
+    std::vector<KeyStep> steps;
+    std::string context = write->context;
     std::size_t next = 0;
 };
 
@@ -28,35 +27,35 @@ Expiry expiry_of_version(const thrift::VersionValue& version) {
 }
 
 /// Returns the operations that store the entry's CRDTs. `replaces` selects one operation for each of them.
-Result<std::vector<KeyWrite>> crdt_writes(const WriteRules& rules, const Entry& entry, bool replaces) {
-    std::vector<KeyWrite> out;
+Result<std::vector<KeyStep>> crdt_steps(const WriteRules& rules, const Entry& entry, bool replaces) {
+    std::vector<KeyStep> out;
     for (const thrift::VersionValue& version : entry.values) {
         if (crdt_kind(version).empty()) continue;
         const std::size_t room = rules.entry_bytes_max - std::min(entry.key.size(), rules.entry_bytes_max);
         auto operations = replaces ? import::replacement_for(version.kind, version.value)
                                    : import::operations_for(version.kind, version.value, room);
         if (!operations) return failed("the value is not a valid " + version.kind);
-        for (std::string& bytes : *operations) out.push_back({KeyWrite::Kind::operation, std::move(bytes)});
+        for (std::string& bytes : *operations) out.push_back({KeyStep::Kind::operation, std::move(bytes)});
     }
     return out;
 }
 
-Result<std::vector<KeyWrite>> writes_of(const WriteRules& rules, const Entry& entry) {
-    if (entry.values.empty()) return std::vector<KeyWrite>(1);
-    Result<std::vector<KeyWrite>> out = std::vector<KeyWrite>();
-    if (rules.holds_crdts) out = crdt_writes(rules, entry, true);
-    const auto is_too_large = [&](const KeyWrite& write) {
-        return entry.key.size() + write.value.size() > rules.replacement_bytes_max;
+Result<std::vector<KeyStep>> steps_of(const WriteRules& rules, const Write& entry) {
+    if (entry.only_marks) return std::vector{KeyStep{KeyStep::Kind::mark}};
+    if (entry.values.empty()) return std::vector{KeyStep{KeyStep::Kind::remove}};
+    auto out = rules.holds_crdts ? crdt_steps(rules, entry, true) : std::vector<KeyStep>();
+    const auto is_too_large = [&](const KeyStep& step) {
+        return entry.key.size() + step.value.size() > rules.replacement_bytes_max;
     };
     if (out && std::ranges::any_of(*out, is_too_large)) {
-        out = crdt_writes(rules, entry, false);
-        if (out && (has_history(entry) || entry.values.size() > 1)) out->insert(out->begin(), KeyWrite{});
+        out = crdt_steps(rules, entry, false);
+        if (out) out->insert(out->begin(), KeyStep{KeyStep::Kind::remove});
     }
     if (!out) return out;
     Versions values = entry.values;
     std::ranges::stable_sort(values, {}, &thrift::VersionValue::written_us);
     const bool is_conditional = rules.is_conditional || (rules.is_serial && entry.context.empty());
-    const auto kind = is_conditional ? KeyWrite::Kind::put_if : KeyWrite::Kind::put;
+    const auto kind = is_conditional ? KeyStep::Kind::put_if : KeyStep::Kind::put;
     for (thrift::VersionValue& version : values)
         if (!rules.holds_crdts || crdt_kind(version).empty())
             out->push_back({kind, std::move(version.value), expiry_of_version(version)});
@@ -77,93 +76,81 @@ thrift::RequestOptions options_of_write(const WriteRules& rules, const std::stri
 }
 
 /// Whether a plain value is too large for an ordinary write, because it was merged from siblings.
-bool is_merged(const WriteRules& rules, const std::string& key, const KeyWrite& write) {
-    return write.kind != KeyWrite::Kind::operation && key.size() + write.value.size() > rules.entry_bytes_max;
+bool is_merged(const WriteRules& rules, const std::string& key, const KeyStep& step) {
+    return step.kind != KeyStep::Kind::operation && key.size() + step.value.size() > rules.entry_bytes_max;
 }
 
 /// Returns the outcome of a write that has failed. If the nodes cannot tell whether they have applied the write, the
 /// key must be read again. The rejection of a mark by a read-only table or a node before 0.15.0 is ignored, because the
 /// key already has the right value.
-Result<Done> outcome_of_failure(const KeyWrites& one, const Fault& fault) {
+Result<Done> outcome_of_failure(const Write& write, const Fault& fault) {
     Failure why = failure_of(fault);
-    if (one.writes[one.next].kind == KeyWrite::Kind::mark && why.error_code == client::api.ERROR_INVALID_REQUEST)
-        return Done{};
+    if (write.only_marks && why.error_code == client::api.ERROR_INVALID_REQUEST) return Done{};
     if (import::needs_new_id(fault)) why.error_code = client::api.ERROR_CONFLICT;
     return why;
 }
 
-Result<Done> send_one_by_one(Session& session, const WriteRules& rules, std::vector<KeyWrites> open, Outcomes& out) {
+Result<Done> send_one_by_one(Session& session, const WriteRules& rules, std::vector<KeySteps> open) {
     while (!open.empty()) {
         std::vector<import::KeyRequest> requests;
-        for (const KeyWrites& one : std::span(open).first(std::min(open.size(), writes_in_flight))) {
-            const KeyWrite& write = one.writes[one.next];
-            requests.push_back({one.key, write, one.context, options_of_write(rules, one.key, one.next)});
-            if (is_merged(rules, one.key, write)) requests.back().options.__set_merged_value(true);
+        for (const KeySteps& one : std::span(open).first(std::min(open.size(), writes_in_flight))) {
+            const std::string& key = one.write->key;
+            requests.push_back({key, one.steps[one.next], one.context, options_of_write(rules, key, one.next)});
+            if (is_merged(rules, key, one.steps[one.next])) requests.back().options.__set_merged_value(true);
         }
         const auto replies = import::exchange(session, rules.table, requests);
         if (!replies) return replies.failure();
         for (std::size_t i = 0; i < requests.size(); ++i) {
-            KeyWrites& one = open[i];
+            KeySteps& one = open[i];
             const import::KeyReply& reply = (*replies)[i];
-            if (reply.refusal.error_code != 0) out[one.place] = outcome_of_failure(one, Fault(reply.refusal));
-            if (one.writes[one.next++].kind == KeyWrite::Kind::remove) one.context = reply.context;
+            if (reply.refusal.error_code != 0)
+                one.write->outcome = outcome_of_failure(*one.write, Fault(reply.refusal));
+            if (one.steps[one.next++].kind == KeyStep::Kind::remove) one.context = reply.context;
         }
-        std::erase_if(open, [&out](const KeyWrites& one) { return !out[one.place] || one.next == one.writes.size(); });
+        std::erase_if(open, [](const KeySteps& one) { return !one.write->outcome || one.next == one.steps.size(); });
     }
     return Done{};
 }
 
-Result<Done> send_as_batch(Session& session, const WriteRules& rules, std::vector<KeyWrites> puts, Outcomes& out) {
+Result<Done> send_as_batch(Session& session, const WriteRules& rules, const std::vector<KeySteps>& puts) {
     if (puts.empty()) return Done{};
     thrift::MultiPutRequest request;
     request.__set_table(rules.table);
     request.__set_options(options_of_write(rules, "", 0));
-    for (KeyWrites& one : puts) {
+    for (const KeySteps& one : puts) {
         thrift::PutItem& item = request.items.emplace_back();
-        item.key = std::move(one.key);
-        item.__set_value(one.writes.front().value);
+        item.key = one.write->key;
+        item.__set_value(one.steps.front().value);
         item.__set_context(one.context);
-        one.writes.front().expiry.set(item);
+        one.steps.front().expiry.set(item);
     }
     const auto answer = session.data.ask(Repeat::never, &thrift::AshlarClient::multi_put, request);
     if (!answer) return answer.failure();
     if (answer->items.size() != puts.size()) return failed("the node did not answer for every key of a batch");
     for (std::size_t i = 0; i < puts.size(); ++i)
         if (const thrift::MultiPutItem& item = answer->items[i]; item.status != client::api.STATUS_OK)
-            out[puts[i].place] = outcome_of_failure(puts[i], fault_of_item(item));
+            puts[i].write->outcome = outcome_of_failure(*puts[i].write, fault_of_item(item));
     return Done{};
 }
 
 }  // namespace
 
-Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries) {
-    Outcomes out(entries.size(), Done{});
-    std::vector<KeyWrites> puts, others;
-    for (std::size_t i = 0; i < entries.size(); ++i) {
-        auto writes = writes_of(rules, entries[i]);
-        if (!writes) {
-            out[i] = writes.failure();
+Result<Done> send_writes(Session& session, const WriteRules& rules, Writes writes) {
+    std::vector<KeySteps> puts, others;
+    for (Write* write : writes) {
+        auto steps = steps_of(rules, *write);
+        if (!steps) {
+            write->outcome = steps.failure();
             continue;
         }
         // A batch has room only for values of the ordinary size.
-        const bool is_one_put = writes->size() == 1 && writes->front().kind == KeyWrite::Kind::put &&
-                                !is_merged(rules, entries[i].key, writes->front());
-        (is_one_put ? puts : others).push_back({i, entries[i].key, entries[i].context, std::move(*writes)});
+        const bool is_one_put = steps->size() == 1 && steps->front().kind == KeyStep::Kind::put &&
+                                !is_merged(rules, write->key, steps->front());
+        (is_one_put ? puts : others).push_back({write, std::move(*steps)});
     }
     // Send the plain puts last, because the other writes include removals, which may make room for them.
-    auto done = send_one_by_one(session, rules, std::move(others), out);
-    if (done) done = send_as_batch(session, rules, std::move(puts), out);
-    if (!done) return done.failure();
-    return out;
-}
-
-Result<Outcomes> mark_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries) {
-    Outcomes out(entries.size(), Done{});
-    std::vector<KeyWrites> marks;
-    for (std::size_t i = 0; i < entries.size(); ++i)
-        marks.push_back({i, entries[i].key, "", {KeyWrite{KeyWrite::Kind::mark}}});
-    if (auto done = send_one_by_one(session, rules, std::move(marks), out); !done) return done.failure();
-    return out;
+    const auto done = send_one_by_one(session, rules, std::move(others));
+    return done ? send_as_batch(session, rules, puts) : done;
 }
 
 }  // namespace ashlar::cli::mirror

@@ -1,7 +1,7 @@
 // Turns the entries that a mirror wants to store into requests, and sends them once.
 //
-// A plain value, a removal and a CRDT each take one write. Siblings take one write each, all with the context of the
-// same read, so that they do not replace each other.
+// A plain value, a removal and a CRDT each take one step. Siblings take one step each, all with the context of the same
+// read, so that they do not replace each other. A mark is a `settle` with the ID of a copy (kit/copy_id.h).
 #pragma once
 
 #include "connection/session.h"
@@ -21,9 +21,7 @@ struct WriteRules {
     bool is_conditional = false;  ///< A value is stored only if the key still has the entry's context.
 };
 
-/// Writes the entries. In a serial table, an entry with an empty context is stored only if its key does not exist.
-Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries);
-/// Sends a `settle` for each entry's key. With the ID of a copy (kit/copy_id.h), that marks the key as a copy.
-Result<Outcomes> mark_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries);
+/// In a serial table, a write with an empty context is applied only if its key does not exist.
+Result<Done> send_writes(Session& session, const WriteRules& rules, Writes writes);
 
 }  // namespace ashlar::cli::mirror

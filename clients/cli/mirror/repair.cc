@@ -1,5 +1,6 @@
 #include "mirror/repair.h"
 
+#include <deque>
 #include <variant>
 
 #include "mirror/crdts.h"
@@ -47,7 +48,9 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
     for (const Step& step : steps) keys.push_back(step.wanted.key);
     const auto found = link.read(Side::source, keys);
     if (!found) return found.failure();
-    std::vector<Entry> writes, replaced;
+    std::deque<Write> writes;
+    std::vector<Write*> open;
+    std::vector<Entry> replaced;
     for (std::size_t i = 0; i < steps.size(); ++i) {
         const Entry& now = (*found)[i];
         auto write = write_for(link, steps[i].wanted, now, !repair.takes.has(steps[i].kind));
@@ -58,25 +61,24 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
         } else if (const Skip* why = std::get_if<Skip>(&write)) {
             skip(keys[i], *why);
         } else {
-            writes.push_back(std::get<Entry>(std::move(write)));
+            open.push_back(&writes.emplace_back(std::get<Entry>(std::move(write))));
             replaced.push_back(now);
         }
     }
     if (writes.empty()) return Done{};
     if (auto saved = link.host.save(replaced); !saved) return saved;
-    const auto outcomes = write_persistently(link, nullptr, writes);
-    if (!outcomes) return outcomes.failure();
-    for (std::size_t i = 0; i < writes.size(); ++i) {
-        if (!(*outcomes)[i]) {
+    if (auto sent = write_persistently(link, nullptr, open); !sent) return sent;
+    for (const Write& write : writes) {
+        if (!write.outcome) {
             // The retry of a conditional write is refused if its first attempt was applied.
-            const auto after = link.read(Side::source, {&writes[i].key, 1});
+            const auto after = link.read(Side::source, {&write.key, 1});
             if (!after) return after.failure();
-            if (!is_mirrored(writes[i].values, after->front().values)) {
-                skip(writes[i].key, Skip::changed);
+            if (!is_mirrored(write.values, after->front().values)) {
+                skip(write.key, Skip::changed);
                 continue;
             }
         }
-        ++(writes[i].values.empty() ? repair.removed : repair.written);
+        ++(write.values.empty() ? repair.removed : repair.written);
     }
     return Done{};
 }
@@ -90,11 +92,9 @@ Step step_for(const DifferingKey& key) {
 
 Result<Done> Repair::apply(Link& link, std::vector<Step> steps) {
     std::erase_if(steps, [this](const Step& step) { return !takes.has(step.kind) && !merges.has(step.kind); });
-    for (std::span rest(steps); !rest.empty();) {
+    for (const auto batch : batches_of(std::span(steps), link.source)) {
         if (link.host.is_interrupted()) return failed("interrupted");
-        const std::size_t size = std::min(rest.size(), link.source.batch_max);
-        if (auto done = repair_batch(link, rest.first(size), *this); !done) return done;
-        rest = rest.subspan(size);
+        if (auto done = repair_batch(link, batch, *this); !done) return done;
     }
     return Done{};
 }

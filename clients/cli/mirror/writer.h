@@ -12,14 +12,11 @@
 
 namespace ashlar::cli::mirror {
 
-/// Table::write or Table::mark_as_copies.
-using WriteCall = decltype(&Table::write);
-
-/// Writes entries, and retries transient failures. Unless the table is serial, a retry keeps its request ID, so that a
-/// delayed first attempt cannot become a sibling of the retry. Returns for each entry whether it was acknowledged, or
-/// else why it must be read again. Fails with ERROR_NO_SPACE if the table is full. It writes to the target under the
+/// Sends writes, and retries transient failures. Unless the table is serial, a retry keeps its request ID, so that a
+/// delayed first attempt cannot become a sibling of the retry. Each outcome then says that the write was acknowledged,
+/// or why its key must be read again. Fails with ERROR_NO_SPACE if the table is full. It writes to the target under the
 /// mirror's lock, or, without a lock, to the source.
-Result<Outcomes> write_persistently(Link& link, Lock* lock, std::vector<Entry> entries, WriteCall call = &Table::write);
+Result<Done> write_persistently(Link& link, Lock* lock, std::vector<Write*> open);
 
 class Writer {
 public:
@@ -35,19 +32,19 @@ public:
     bool saves = false;  ///< Passes values to Host::save() before replacing them, unless it has written them.
 
 private:
-    struct Task {
-        Entry* wanted = nullptr;
-        bool is_unexplained = false;
-        bool is_done = false, is_equal = false, was_different = false;
-        Entry found = {};
+    struct Task : Write {
+        using Write::Write;
+
+        bool is_unexplained = false, was_different = false;
+        Entry found;
     };
     using Tasks = std::vector<Task*>;
 
     Result<std::optional<std::string>> apply_batch(std::span<Entry> changes, Removes removes);
-    Result<Done> compare(const Tasks& tasks);
-    /// Writes one round. Sets `refusal` to the error of the last key that was rejected, or to Done if none was.
-    Result<Done> write(Tasks tasks, Result<Done>& refusal);
-    Result<Done> send(std::span<Task* const> tasks, WriteCall call, Result<Done>& refusal);
+    /// Reads the tasks' keys at the target, and drops the tasks that need no write.
+    Result<Done> compare(Tasks& tasks);
+    /// Writes one round, and drops the tasks whose keys need not be read again.
+    Result<Done> write(Tasks& tasks);
 
     Link& link_;
     Lock& lock_;

@@ -205,20 +205,11 @@ public:
         return out;
     }
 
-    Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
-                           const std::string&) override {
-        if (auto reached = process_.reach(cluster_); !reached) return reached.failure();
-        Outcomes out;
-        for (const Entry& entry : entries) out.push_back(write_one(entry, fence));
+    Result<Done> write(Writes writes, const std::optional<Fence>& fence, const std::string&) override {
+        if (auto reached = process_.reach(cluster_); !reached) return reached;
+        for (Write* one : writes) one->outcome = one->only_marks ? check_fence(fence) : write_one(*one, fence);
         if (process_.loses_response()) return refusal_with(client::api.ERROR_TIMED_OUT);
-        return out;
-    }
-
-    Result<Outcomes> mark_as_copies(std::span<const Entry> entries, const std::optional<Fence>& fence,
-                                    const std::string&) override {
-        if (auto reached = process_.reach(cluster_); !reached) return reached.failure();
-        if (process_.loses_response()) return refusal_with(client::api.ERROR_TIMED_OUT);
-        return Outcomes(entries.size(), check_fence(fence));
+        return Done{};
     }
 
 private:
