@@ -90,10 +90,7 @@ Result<Done> mirror_table(const follow::Options& wanted, Session& source) {
     if (!own) return own.failure();
     job.own = std::move(*own);
     job.own.holder = process_name();
-    job.check_direction = [&]() -> Result<Done> {
-        const auto upstream = check_upstream(remotes, link);
-        return upstream ? Result<Done>(Done{}) : upstream.failure();
-    };
+    job.check_direction = [&] { return without_value(check_upstream(remotes, link)); };
     job.other_settings = [&remotes] { return other_settings(remotes); };
     job.plan_command = plan_command(wanted, source);
     return run_mirror(link, job);

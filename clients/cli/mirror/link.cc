@@ -46,7 +46,7 @@ std::string lag_text(std::int64_t lag_us) {
     return kit::written_tenths(tenths, "s");
 }
 
-Result<Done> Link::persist(Side side, const Attempt& attempt) {
+Result<Done> Link::retry(Side side, const Attempt& attempt) {
     for (std::int64_t pause_ms = first_retry_ms;; pause_ms = std::min(2 * pause_ms, slowest_retry_ms)) {
         const auto done = attempt();
         if (done || !may_pass(done.failure()) || host.is_interrupted()) {
@@ -107,28 +107,15 @@ Result<Done> Link::refresh(Side side) {
 
 Result<Done> Link::list(Side side, Page& page, bool with_hashes) {
     if (host.is_interrupted()) return failed("interrupted");
-    const auto done = persist(side, [&]() -> Result<Done> {
-        auto listed = table(side).list(page.next, with_hashes);
-        if (!listed) return listed.failure();
-        page = {{}, {}, std::move(listed->next)};
-        for (std::size_t i = 0; i < listed->keys.size(); ++i) {
-            if (!feed.is_in_share(listed->keys[i])) continue;
-            page.keys.push_back(std::move(listed->keys[i]));
-            if (with_hashes) page.hashes.push_back(listed->hashes[i]);
-        }
-        return Done{};
-    });
-    return done ? keep_alive() : done;
-}
-
-Result<Done> Link::each_page(Side side, const KeysHandler& on_keys) {
-    Page page;
-    do {
-        auto done = list(side, page, false);
-        if (done && !page.keys.empty()) done = on_keys(page.keys);
-        if (!done) return done;
-    } while (page.next);
-    return Done{};
+    auto listed = persist(side, [&] { return table(side).list(page.next, with_hashes); });
+    if (!listed) return listed.failure();
+    page = {{}, {}, std::move(listed->next)};
+    for (std::size_t i = 0; i < listed->keys.size(); ++i) {
+        if (!feed.is_in_share(listed->keys[i])) continue;
+        page.keys.push_back(std::move(listed->keys[i]));
+        if (with_hashes) page.hashes.push_back(listed->hashes[i]);
+    }
+    return keep_alive();
 }
 
 std::int64_t Link::clock_at(Side side, Time time) const {

@@ -13,6 +13,10 @@ enum class Side : std::uint8_t { source, target };
 /// The largest tolerated skew between the two clusters' clocks. Beyond it, a table with TTLs is not mirrored.
 inline constexpr std::int64_t clock_tolerance_us = 60'000'000;
 
+template <class T>
+Result<Done> without_value(const Result<T>& result) {
+    return result ? Result<Done>(Done{}) : result.failure();
+}
 /// Whether the failure is transient, so that the same request may succeed later.
 bool may_pass(const Failure& failure);
 /// Prefixes the failure's message with the side that it came from.
@@ -27,19 +31,21 @@ std::string lag_text(std::int64_t lag_us);
 class Link : public Ports {
 public:
     using Attempt = std::function<Result<Done>()>;
-    using KeysHandler = std::function<Result<Done>(const std::vector<std::string>&)>;
 
     explicit Link(const Ports& ports) : Ports(ports) {}
 
     Table& table(Side side) const { return side == Side::source ? source : target; }
     /// Repeats `attempt` for as long as its failure is transient, and reports that failure meanwhile.
-    Result<Done> persist(Side side, const Attempt& attempt);
+    template <class Try, class Answer = std::invoke_result_t<Try>>
+    Answer persist(Side side, Try attempt) {
+        std::optional<Answer> answer;
+        const auto done = retry(side, [&] { return without_value(answer.emplace(attempt())); });
+        return done ? std::move(*answer) : Answer(done.failure());
+    }
     /// Returns one entry for each key, in the same order.
     Result<std::vector<Entry>> read(Side side, std::span<const std::string> keys);
     /// Replaces `page` with the next page of the keys in this mirror's token range (its share).
     Result<Done> list(Side side, Page& page, bool with_hashes);
-    /// Passes one table's keys to `on_keys`, a page at a time.
-    Result<Done> each_page(Side side, const KeysHandler& on_keys);
     Result<Done> refresh(Side side);
 
     /// The table's state as of the last read or refresh.
@@ -69,6 +75,7 @@ public:
     std::optional<std::int32_t> term;
 
 private:
+    Result<Done> retry(Side side, const Attempt& attempt);
     Result<Done> read_batch(Side side, std::span<const std::string> keys, std::vector<Entry>& out);
 
     std::array<TableState, 2> states_;

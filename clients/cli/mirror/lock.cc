@@ -165,15 +165,12 @@ Result<Done> Lock::outwait(Record rival) {
     return store_persistently(rival);
 }
 
-bool Lock::is_due() {
+Result<Done> Lock::renew() {
     // A renewal is also due after any failure at the target. The target may have lost data in the meantime, and the
     // renewal's compare-and-set would reveal that.
-    return !is_held_ || failures_seen_ != link_.target_failures() ||
-           link_.host.now() >= renewed_ + std::chrono::milliseconds(own_.lease_ms / 5);
-}
-
-Result<Done> Lock::renew() {
-    return is_due() ? save() : Done{};
+    const bool is_due = !is_held_ || failures_seen_ != link_.target_failures() ||
+                        link_.host.now() >= renewed_ + std::chrono::milliseconds(own_.lease_ms / 5);
+    return is_due ? save() : Done{};
 }
 
 Result<Done> Lock::keep_alive() {
@@ -245,10 +242,7 @@ Result<bool> Lock::store(Record& record, bool protects) {
 }
 
 Result<Done> Lock::store_persistently(Record& record) {
-    return link_.persist(Side::target, [&] {
-        const auto is_stored = store(record);
-        return is_stored ? Result<Done>(Done{}) : is_stored.failure();
-    });
+    return without_value(link_.persist(Side::target, [&] { return store(record); }));
 }
 
 void Lock::restart_at(const std::optional<std::string>& position) {

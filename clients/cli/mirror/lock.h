@@ -52,9 +52,7 @@ public:
     bool end_rewind() { return std::exchange(is_rewound_, false); }
     Fence fence() const;
     /// The latest time up to which the target has received all of the source's writes, even if it has lost data since.
-    std::optional<Time> synced() const { return synced_; }
-    /// Like synced(), but if the source is itself fed by mirrors, returns the time up to which the target has received
-    /// the writes of the first table in that chain.
+    /// If the source is itself fed by mirrors, this refers to the writes of the first table in that chain.
     std::optional<Time> recovery_point() const;
     /// Records that the target is in sync up to `time`. `limit` is the source's own recovery point, if it is known.
     void set_synced(Time time, std::optional<Time> limit);
@@ -71,7 +69,6 @@ private:
     Result<Done> store_persistently(Record& record);
     /// Makes one attempt to store this mirror's record with the given holder. An empty holder frees the lock.
     Result<Done> store_own(const std::string& holder);
-    bool is_due();
     void rewind();
     Result<std::vector<Record>> read_link();
     Record inherit(const std::vector<Record>& records) const;

@@ -417,14 +417,19 @@ private:
     /// snapshot.
     Result<Done> remove_strays() {
         link_.set_phase(Phase::removing);
-        return link_.each_page(Side::target, [this](const std::vector<std::string>& keys) -> Result<Done> {
-            auto found = link_.read(Side::source, keys);
+        const bool shows_tombstones = link_.source.kind != client::TableKind::serial;
+        Page page;
+        do {
+            if (auto listed = link_.list(Side::target, page, false); !listed) return listed;
+            if (page.keys.empty()) continue;
+            auto found = link_.read(Side::source, page.keys);
             if (!found) return found.failure();
             if (auto safe = check_source(false); !safe) return safe;
             std::erase_if(*found, [](const Entry& entry) { return !entry.values.empty(); });
-            return write(std::move(*found),
-                         link_.source.kind != client::TableKind::serial || link_.state(Side::source).is_reported);
-        });
+            if (auto done = write(std::move(*found), shows_tombstones || link_.state(Side::source).is_reported); !done)
+                return done;
+        } while (page.next);
+        return Done{};
     }
 
     Link& link_;

@@ -55,12 +55,7 @@ Result<Done> ProcessHost::save(std::span<const Entry> entries) {
         if (last != '\n') lines.insert(0, "\n");
         remark("saving the replaced values in " + escape(path_) + ", which ashlar import can read");
     }
-    for (std::string_view rest = lines; !rest.empty();) {
-        const ssize_t written = ::write(descriptor_, rest.data(), rest.size());
-        if (written < 0 && errno != EINTR) return trouble();
-        rest.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
-    }
-    return ::fdatasync(descriptor_) == 0 ? Result<Done>(Done{}) : trouble();
+    return write_all(descriptor_, lines) == 0 && ::fdatasync(descriptor_) == 0 ? Result<Done>(Done{}) : trouble();
 }
 
 }  // namespace ashlar::cli::mirror

@@ -168,12 +168,8 @@ Result<std::vector<Record>> read_records(Link& link) {
 }
 
 Result<std::vector<Record>> read_records(Link& link, Side side, RecordStore& store) {
-    Result<std::vector<Entry>> entries = std::vector<Entry>();
-    const auto done = link.persist(side, [&] {
-        entries = store.read();
-        return entries ? Result<Done>(Done{}) : entries.failure();
-    });
-    if (!done) return done.failure();
+    const auto entries = link.persist(side, [&store] { return store.read(); });
+    if (!entries) return entries.failure();
     auto records = parse_records(*entries);
     return records ? records : at_side(side, records.failure());
 }

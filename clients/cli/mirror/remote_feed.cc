@@ -31,8 +31,7 @@ Result<Done> RemoteFeed::open() {
 Result<Done> RemoteFeed::check() {
     thrift::ChangesRequest request;
     request.__set_from_now(true);
-    const auto page = ask(request);
-    return page ? Result<Done>(Done{}) : page.failure();
+    return without_value(ask(request));
 }
 
 bool RemoteFeed::is_in_share(const std::string& key) const {

@@ -240,8 +240,7 @@ Result<Done> RemoteRecords::remove(const std::string& key) {
     request.__set_key(key);
     request.__set_options(table.options);
     request.options.__set_mirror_term(0);
-    const auto answer = table.session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::remove, request, retrying());
-    return answer ? Result<Done>(Done{}) : answer.failure();
+    return without_value(table.session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::remove, request, retrying()));
 }
 
 }  // namespace ashlar::cli::mirror

@@ -22,15 +22,16 @@ Result<Done> identify_table(Link& link, Side side, RemoteTable& table) {
 
 /// Fetches a table's settings from the admin port, and waits if the nodes are at their connection limit.
 TableFacts patient_facts(Link& link, Side side, RemoteTable& table) {
-    std::vector<std::string> nodes;
-    auto done = link.persist(side, [&]() -> Result<Done> {
-        const auto ring = table.session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
-        if (!ring) return ring.failure();
+    Session& session = table.session;
+    const auto ring =
+        link.persist(side, [&] { return session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring); });
+    const auto done =
+        ring ? make_contact(link, side, session.admin, &thrift::AshlarAdminClient::status) : ring.failure();
+    if (done) {
+        std::vector<std::string> nodes;
         for (const auto& member : ring->members) nodes.push_back(member.node);
-        return Done{};
-    });
-    if (done) done = make_contact(link, side, table.session.admin, &thrift::AshlarAdminClient::status);
-    if (done) return table_facts(table.session, table.name, nodes);
+        return table_facts(session, table.name, nodes);
+    }
     TableFacts unknown;
     unknown.why_not = done.failure().sentence;
     return unknown;
@@ -59,8 +60,7 @@ Result<Done> create_at_target(Link& link, RemoteTable& table, const TableChange&
     if (!facts.table) {
         Result<Done> made = Done{};
         const auto answered = link.persist(Side::target, [&] {
-            const auto answer = set_table(session, change);
-            made = answer ? Result<Done>(Done{}) : answer.failure();
+            made = without_value(set_table(session, change));
             return made || may_pass(made.failure()) ? made : Done{};
         });
         if (!answered) return answered;
@@ -92,20 +92,6 @@ Result<Done> create_like_source(Remotes& remotes, Link& link) {
     return create_at_target(link, remotes.target, *change, " --resolver " + facts.table->resolver);
 }
 
-Result<bool> has_keys(Link& link) {
-    Page page;
-    do {
-        const auto done = link.persist(Side::target, [&]() -> Result<Done> {
-            auto listed = link.target.list(page.next, false);
-            if (!listed) return listed.failure();
-            page = std::move(*listed);
-            return Done{};
-        });
-        if (!done) return done.failure();
-    } while (page.keys.empty() && page.next);
-    return !page.keys.empty();
-}
-
 Result<Done> open_source(Remotes& remotes, Link& link) {
     const auto done = open_table(link, Side::source, remotes.source);
     return done ? link.persist(Side::source, [&remotes] { return remotes.feed.open(); }) : done;
@@ -121,27 +107,26 @@ Result<bool> inspect_target(Remotes& remotes, Link& link) {
     if (remotes.target.id.empty()) return false;
     if (auto fresh = link.refresh(Side::target); !fresh) return fresh.failure();
     if (link.state(Side::target).is_promoted) return promoted_target(remotes.target.name);
-    return has_keys(link);
+    for (std::optional<std::string> next;;) {
+        const auto page = link.persist(Side::target, [&] { return link.target.list(next, false); });
+        if (!page) return page.failure();
+        if (!page->keys.empty() || !(next = page->next)) return !page->keys.empty();
+    }
 }
 
 /// Returns the times at which the two tables diverged in a failover, or nothing if no promotion note (see promotion.h)
 /// is found.
 Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record& own) {
-    std::vector<Entry> notes;
+    std::vector<Record> notes;
     for (const Side side : {Side::source, Side::target}) {
         if (link.state(side).term == 0) continue;
         const RemoteTable& table = side == Side::source ? remotes.source : remotes.target;
         RemoteRecords store(table.session, note_name(table.id));
-        const auto done = link.persist(side, [&]() -> Result<Done> {
-            const auto entries = store.read();
-            if (entries) notes.insert(notes.end(), entries->begin(), entries->end());
-            return entries ? Result<Done>(Done{}) : entries.failure();
-        });
-        if (!done && done.failure().error_code != client::api.ERROR_NOT_AUTHORIZED) return done.failure();
+        const auto records = read_records(link, side, store);
+        if (records) notes.insert(notes.end(), records->begin(), records->end());
+        if (!records && records.failure().error_code != client::api.ERROR_NOT_AUTHORIZED) return records.failure();
     }
-    const auto records = parse_records(notes);
-    if (!records) return records.failure();
-    return fork_in(*records, own, link.state(Side::source));
+    return fork_in(notes, own, link.state(Side::source));
 }
 
 /// Like find_fork(), but for a target that has not been demoted and so may still take writes. Returns nothing unless
