@@ -9,9 +9,6 @@
 
 namespace ashlar::cli::mirror {
 
-/// The latest time that a record can hold.
-inline constexpr std::int64_t end_of_time_us = std::int64_t{1} << 52;
-
 /// Returns the made-up table name under which the promotion note of this table is stored.
 std::string note_name(const std::string& table_id);
 /// Builds the note for a table that is being promoted, from the records of its mirrors. `records` must not be empty.

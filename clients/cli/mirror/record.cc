@@ -8,66 +8,85 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-constexpr std::int64_t record_number_max = std::int64_t{1} << 52;
+constexpr std::int64_t lease_ms_max = 3'600'000;
 /// A write gets its timestamp shortly before it is stored. A write whose timestamp is up to this long before the
 /// recovery point may therefore not have been mirrored yet.
 constexpr std::int64_t write_in_flight_us = 250'000;
 
-std::int64_t bounded_number(const boost::json::value& number) {
-    return std::clamp<std::int64_t>(number.as_int64(), 0, record_number_max);
+/// Calls `visit` with the stored name of each member that is stored as it is. Version 0.11.0 wrote no members after
+/// "synced_us".
+void each_member(auto& record, const auto& visit) {
+    visit("table", record.table);
+    visit("source", record.source);
+    visit("target", record.target);
+    visit("upstream", record.upstream);
+    visit("holder", record.holder);
+    visit("lease_ms", record.lease_ms);
+    visit("synced_us", record.progress.synced_us);
+    visit("term", record.term);
+    visit("forced", record.is_forced);
+    visit("generation", record.generation);
+    visit("sequence", record.sequence);
+    visit("stop", record.stop.reason);
+    visit("stop_id", record.stop.id);
+    visit("stop_lost_data", record.stop.has_lost_data);
+    visit("stop_lost_keys", record.stop.lost_keys);
+    visit("stop_offers_merge", record.stop.offers_merge);
+    visit("stop_kinds", record.stop.counts);
+    visit("stop_recoveries", record.stop.recoveries);
+    visit("started_us", record.progress.started_us);
+    visit("lag_us", record.progress.lag_us);
+    visit("incomplete", record.progress.is_incomplete);
+    visit("needs_copy", record.progress.needs_copy);
+    visit("has_expiries", record.progress.has_expiries);
+    visit("may_replace", record.progress.may_replace);
+    visit("lost_nodes", record.progress.lost_nodes);
+    visit("recoveries", record.progress.recoveries);
+    visit("source_synced_us", record.progress.source_synced_us);
+    visit("forked", record.progress.is_forked);
+    visit("settling", record.progress.awaits_recovery_point);
+    visit("repairing", record.progress.is_repairing);
+    visit("upstream_term", record.progress.upstream_term);
+    visit("upstream_lag_us", record.progress.upstream_lag_us);
+    visit("upstream_unknown", record.progress.is_upstream_unknown);
+    visit("closed_term", record.progress.closed_term);
+    visit("other_settings", record.progress.other_settings);
+    if (!record.fork) return;
+    visit("fork_lossless", record.fork->is_lossless);
+    visit("fork_failback", record.fork->is_failback);
+    visit("fork_replaced", record.fork->is_replaced);
 }
 
-/// Parses a stored record, or returns nothing if it is damaged. Version 0.11.0 wrote no members after "synced_us".
+/// Numbers are limited to a range in which no calculation with them can overflow.
+template <class T>
+void parse_member(const boost::json::value& from, T& into) {
+    if constexpr (std::is_signed_v<T>)
+        into = static_cast<T>(std::clamp<std::int64_t>(from.as_int64(), 0, sizeof(T) < 8 ? INT32_MAX : end_of_time_us));
+    else if constexpr (std::is_same_v<T, std::optional<std::int32_t>>)
+        parse_member(from, into.emplace());
+    else if constexpr (std::is_same_v<T, std::vector<std::int64_t>>)
+        for (const auto& element : from.as_array()) parse_member(element, into.emplace_back());
+    else
+        into = boost::json::value_to<T>(from);
+}
+
+/// Parses a stored record, or returns nothing if it is damaged.
 std::optional<Record> parse_record(const Entry& entry) try {
     const boost::json::object object = boost::json::parse(entry.values.front().value).as_object();
-    const auto number = [&object](const char* name, std::int64_t most = record_number_max) {
-        return object.contains(name) ? std::min(bounded_number(object.at(name)), most) : 0;
-    };
-    const auto small = [&number](const char* name) { return static_cast<std::int32_t>(number(name, INT32_MAX)); };
-    const auto flag = [&object](const char* name) { return object.contains(name) && object.at(name).as_bool(); };
     const auto share = Share::parse(text_in(object, "share"));
-    if (!share || object.at("schema") != json_schema) return std::nullopt;
+    if (!share || object.at("schema") != json_schema || !object.contains("upstream")) return std::nullopt;
     Record out;
-    out.table = text_in(object, "table");
+    if (const auto* fork = object.if_contains("fork")) {
+        std::vector<std::int64_t> times;
+        parse_member(*fork, times);
+        out.fork = Fork{times.at(0), times.at(1), times.at(2)};
+    }
+    each_member(out, [&object](const char* name, auto& member) {
+        if (object.contains(name)) parse_member(object.at(name), member);
+    });
     out.share = *share;
-    out.source = text_in(object, "source");
-    out.target = text_in(object, "target");
-    out.upstream = boost::json::value_to<std::vector<std::string>>(object.at("upstream"));
-    out.holder = text_in(object, "holder");
-    out.lease_ms = number("lease_ms", 3'600'000);
-    out.progress.synced_us = number("synced_us");
-    out.term = small("term");
-    out.is_forced = flag("forced");
-    out.generation = number("generation");
-    out.sequence = number("sequence");
-    out.stop.reason = text_in(object, "stop");
-    out.stop.id = text_in(object, "stop_id");
-    out.stop.has_lost_data = flag("stop_lost_data");
-    out.stop.lost_keys = number("stop_lost_keys");
-    out.progress.started_us = number("started_us");
-    out.progress.lag_us = number("lag_us");
-    out.progress.is_incomplete = flag("incomplete");
-    out.progress.needs_copy = flag("needs_copy");
-    out.progress.has_expiries = flag("has_expiries") || out.generation == 0;
-    out.progress.may_replace = flag("may_replace");
-    out.progress.lost_nodes = small("lost_nodes");
-    if (object.contains("recoveries")) out.progress.recoveries = small("recoveries");
-    out.progress.source_synced_us = number("source_synced_us");
-    out.progress.is_forked = flag("forked");
-    out.progress.awaits_recovery_point = flag("settling");
-    out.progress.is_repairing = flag("repairing");
-    if (object.contains("upstream_term")) out.progress.upstream_term = small("upstream_term");
-    out.progress.upstream_lag_us = number("upstream_lag_us");
-    out.progress.is_upstream_unknown = flag("upstream_unknown");
-    if (object.contains("closed_term")) out.progress.closed_term = small("closed_term");
-    out.stop.offers_merge = flag("stop_offers_merge");
-    out.stop.recoveries = small("stop_recoveries");
-    if (const auto* counts = object.if_contains("stop_kinds"))
-        for (const auto& count : counts->as_array()) out.stop.counts.push_back(bounded_number(count));
-    if (const auto* fork = object.if_contains("fork"))
-        out.fork = Fork{bounded_number(fork->at(0)), bounded_number(fork->at(1)), bounded_number(fork->at(2)),
-                        flag("fork_lossless"),       flag("fork_failback"),       flag("fork_replaced")};
-    out.progress.other_settings = text_in(object, "other_settings");
+    out.lease_ms = std::min(out.lease_ms, lease_ms_max);
+    if (out.generation == 0) out.progress.has_expiries = true;
     out.context = entry.context;
     if (object.contains("position")) {
         out.progress.position = from_base64(text_in(object, "position"));
@@ -82,46 +101,11 @@ std::optional<Record> parse_record(const Entry& entry) try {
 
 std::string Record::text() const {
     auto out = json_document();
-    out["table"] = table;
     out["share"] = share.text();
-    out["source"] = source;
-    out["target"] = target;
-    out["upstream"] = boost::json::value_from(upstream);
-    out["holder"] = holder;
-    out["lease_ms"] = lease_ms;
-    out["synced_us"] = progress.synced_us;
-    out["term"] = term;
-    out["forced"] = is_forced;
-    out["generation"] = generation;
-    out["sequence"] = sequence;
-    out["stop"] = stop.reason;
-    out["stop_id"] = stop.id;
-    out["stop_lost_data"] = stop.has_lost_data;
-    out["stop_lost_keys"] = stop.lost_keys;
-    out["started_us"] = progress.started_us;
-    out["lag_us"] = progress.lag_us;
-    out["incomplete"] = progress.is_incomplete;
-    out["needs_copy"] = progress.needs_copy;
-    out["has_expiries"] = progress.has_expiries;
-    out["may_replace"] = progress.may_replace;
-    out["lost_nodes"] = progress.lost_nodes;
-    out["source_synced_us"] = progress.source_synced_us;
-    out["forked"] = progress.is_forked;
-    out["settling"] = progress.awaits_recovery_point;
-    out["repairing"] = progress.is_repairing;
-    if (progress.upstream_term) out["upstream_term"] = *progress.upstream_term;
-    out["upstream_lag_us"] = progress.upstream_lag_us;
-    out["upstream_unknown"] = progress.is_upstream_unknown;
-    if (progress.closed_term) out["closed_term"] = *progress.closed_term;
-    out["stop_offers_merge"] = stop.offers_merge;
-    out["stop_kinds"] = boost::json::value_from(stop.counts);
-    out["stop_recoveries"] = stop.recoveries;
+    each_member(*this, [&out](const char* name, const auto& member) {
+        if (auto value = boost::json::value_from(member); !value.is_null()) out[name] = std::move(value);
+    });
     if (fork) out["fork"] = boost::json::array{fork->source_us, fork->target_us, fork->ended_us};
-    if (fork) out["fork_lossless"] = fork->is_lossless;
-    if (fork) out["fork_failback"] = fork->is_failback;
-    if (fork) out["fork_replaced"] = fork->is_replaced;
-    out["other_settings"] = progress.other_settings;
-    if (progress.recoveries) out["recoveries"] = *progress.recoveries;
     if (progress.position) out["position"] = to_base64(*progress.position);
     return boost::json::serialize(out);
 }

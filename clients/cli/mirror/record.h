@@ -7,6 +7,9 @@
 
 namespace ashlar::cli::mirror {
 
+/// The latest time that a record can hold.
+inline constexpr std::int64_t end_of_time_us = std::int64_t{1} << 52;
+
 /// How far a share (a token range) has been mirrored. If a share is split, each new share inherits this progress.
 struct Progress {
     std::optional<std::string> position;

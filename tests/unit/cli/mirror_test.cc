@@ -2,6 +2,7 @@
 // (mirror_model.h). ASHLAR_MIRROR_SEEDS sets the number of seeds.
 #include <gtest/gtest.h>
 
+#include <boost/json.hpp>
 #include <cstdlib>
 
 #include "kit/context.h"
@@ -64,6 +65,41 @@ TEST(MirrorModel, TheSimulationDetectsEachInjectedBug) {
         while (seed <= 1000 && World(seed, bug).run().empty()) ++seed;
         EXPECT_LE(seed, 1000u) << "bug " << static_cast<int>(bug);
     }
+}
+
+Result<std::vector<Record>> records_in(const std::string& text) {
+    Entry entry;
+    entry.key = "t/1/1";
+    entry.values.emplace_back().value = text;
+    return parse_records({entry});
+}
+
+TEST(MirrorRecord, KeepsEveryStoredMemberAndOmitsThoseWithoutAValue) {
+    const std::string text =
+        R"({"schema":1,"table":"t","share":"1/1","source":"a","target":"b","upstream":["c"],"holder":"d","lease_ms":2,
+        "synced_us":3,"term":4,"forced":true,"generation":5,"sequence":6,"stop":"e","stop_id":"f","stop_lost_data":true,
+        "stop_lost_keys":7,"started_us":8,"lag_us":9,"incomplete":true,"needs_copy":true,"has_expiries":true,
+        "may_replace":true,"lost_nodes":10,"source_synced_us":11,"forked":true,"settling":true,"repairing":true,
+        "upstream_term":12,"upstream_lag_us":13,"upstream_unknown":true,"closed_term":0,"stop_offers_merge":true,
+        "stop_kinds":[14,15],"stop_recoveries":16,"fork":[17,18,19],"fork_lossless":true,"fork_failback":true,
+        "fork_replaced":true,"other_settings":"g","recoveries":20,"position":"aA=="})";
+    const auto records = records_in(text);
+    ASSERT_TRUE(records);
+    EXPECT_EQ(boost::json::parse(records->front().text()), boost::json::parse(text));
+    for (const char* name : {"upstream_term", "closed_term", "recoveries", "fork", "fork_lossless", "position"})
+        EXPECT_FALSE(boost::json::parse(Record().text()).as_object().contains(name)) << name;
+}
+
+TEST(MirrorRecord, LimitsNumbersAndRejectsMembersOfAnotherType) {
+    const std::string head = R"({"schema":1,"table":"t","share":"1/1","upstream":[],)";
+    const auto records = records_in(head + R"("term":9000000000,"lag_us":-1,"synced_us":9000000000000000000})");
+    ASSERT_TRUE(records);
+    EXPECT_EQ(records->front().term, INT32_MAX);
+    EXPECT_EQ(records->front().progress.lag_us, 0);
+    EXPECT_EQ(records->front().progress.synced_us, end_of_time_us);
+    EXPECT_TRUE(records->front().progress.has_expiries) << "version 0.11.0 did not record this";
+    for (const char* tail : {R"("forced":1})", R"("term":"1"})", R"("fork":[1,2]})"})
+        EXPECT_FALSE(records_in(head + tail)) << tail;
 }
 
 Entry entry_with(const std::string& value, std::int64_t written_s, const char* kind = "") {
