@@ -104,15 +104,16 @@ class Workloads(unittest.TestCase):
 
 
 class EnduranceRules(unittest.TestCase):
-    def summary(self, p99s_ms, residents_mib, peak_mib=900):
+    def summary(self, p99s_ms, residents_mib, peak_mib=900, problems=()):
         minutes = [{"minute": number, "p99_ms": p99_ms, "resident_mib": resident_mib, "node": {}}
                    for number, (p99_ms, resident_mib) in enumerate(zip(p99s_ms, residents_mib), 1)]
-        return summarise({"minutes": minutes, "memory_mib": 1000, "peak_resident_mib": peak_mib})
+        return summarise({"minutes": minutes, "memory_mib": 1000, "peak_resident_mib": peak_mib, "problems": problems})
 
     def test_the_worst_minute_is_compared_with_the_median(self):
         summary = self.summary([2, 1, 8, 2, 3], [500] * 5)
         self.assertEqual((summary["worst_minute"], summary["p99_ratio"], summary["p99_is_steady"]), (3, 4, False))
         self.assertTrue(self.summary([2, 1, 6, 2, 3], [500] * 5)["p99_is_steady"])
+        self.assertIsNone(self.summary([1], [500], problems=["minute 2 failed"])["p99_is_steady"])
 
     def test_only_the_second_half_decides_whether_memory_is_level(self):
         for residents_mib, rise_mib, is_level in ([100, 300, 500, 700, 730, 710], 10, True), ([700, 700, 700, 700, 715, 730], 30, False):

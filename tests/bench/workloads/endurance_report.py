@@ -22,7 +22,8 @@ def summarise(document: Figures) -> Figures:
         numbers = [one["minute"] for one in later]
         rise_mib = round(statistics.linear_regression(numbers, [one["resident_mib"] for one in later]).slope * (numbers[-1] - numbers[0]), 1)
     return {"worst_minute": worst["minute"], "worst_p99_ms": worst["p99_ms"], "median_p99_ms": median_ms, "p99_ratio": ratio(worst["p99_ms"], median_ms),
-            "p99_is_steady": worst["p99_ms"] <= P99_RATIO_MAX * median_ms, "memory_rise_mib": rise_mib,
+            # A minute in which a request failed has no figures, and may have been the worst.
+            "p99_is_steady": None if document["problems"] else worst["p99_ms"] <= P99_RATIO_MAX * median_ms, "memory_rise_mib": rise_mib,
             "memory_is_level": None if rise_mib is None else rise_mib <= MEMORY_RISE_MAX * document["memory_mib"],
             "memory_is_within_limit": document["peak_resident_mib"] <= document["memory_mib"] if "peak_resident_mib" in document else None,
             "minutes_with_scrub": sum(SCRUBBED in one["node"] for one in minutes)}

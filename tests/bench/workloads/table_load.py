@@ -11,7 +11,7 @@ import time
 from typing import Iterator, NamedTuple
 
 from activity import metrics_of
-from phases import LOAD_CONNECTIONS, Data, Figures, bench, bench_command, problems_of, progress
+from phases import LOAD_CONNECTIONS, UNSENT_SHARE_MAX, Data, Figures, bench, bench_command, problems_of, progress
 from stores import TABLE, Ashlar, InvalidRun, harness
 
 MIX = ("--mix", "read=75,update=25", "--spread", "uniform")
@@ -69,7 +69,8 @@ class TableLoad:
             return [f"ashlar bench gave no report: {errors.strip() or output.strip()}"]
         report_age_s = time.time() - os.fstat(self.output.fileno()).st_mtime
         self.report, self.begun = report, time.monotonic() - report_age_s - report["seconds"]
-        return problems_of(report, expires=self.table.ttl_s is not None)
+        is_behind = report["unsent"] > UNSENT_SHARE_MAX * self.table.rate * report["seconds"] + 1
+        return problems_of(report, expires=self.table.ttl_s is not None) + ([f"{report['unsent']:,} requests were never sent"] if is_behind else [])
 
     def seconds_between(self, first: float, last: float) -> list[Figures]:
         """The figures of the whole seconds between two monotonic times."""
