@@ -72,26 +72,29 @@ class Binding(unittest.TestCase):
         self.assertRaisesRegex(InvalidRun, "(?s)only 0 of 2 records were loaded.*over the limit", client.load)
 
     def test_the_benchmark_measures_three_nodes_and_kills_one(self):
-        ran = subprocess.run([os.path.join(SCRIPTS, "cassandra.py"), "--build", BUILD, "--json", "--stores", "ashlar", "--workloads", "f", "--keys", "100",
-                              "--seconds", "1", "--warm-up", "1", "--rate", "4", "--threads", "4", "--set", "limits.request_timeout=30s"],
+        ran = subprocess.run([os.path.join(SCRIPTS, "cassandra.py"), "--build", BUILD, "--json", "--stores", "ashlar", "--workloads", "f,a1", "--keys", "100",
+                              "--seconds", "1", "--warm-up", "1", "--rate", "4", "--share", "2", "--threads", "4", "--set", "limits.request_timeout=30s"],
                              capture_output=True, text=True, timeout=5 * PATIENCE_S)
         self.assertEqual(ran.returncode, 0, ran.stderr)
-        result, = json.loads(ran.stdout)["results"]
+        result, one_field = json.loads(ran.stdout)["results"]
         self.assertEqual(result["closed"]["values_checked"], result["closed"]["operations"])
         self.assertGreater(result["closed"]["anonymous_bytes"], 0)
         self.assertEqual((result["fixed"]["values_checked"], result["killed"]["operations"]), (4, 4))
+        self.assertLess(one_field["closed"]["values_checked"], one_field["closed"]["operations"])
+        for one in result, one_field:
+            self.assertEqual(one["share"]["operations"], max(1, round(one["closed"]["per_second"] * 2 / 100)))
         text = subprocess.run([os.path.join(SCRIPTS, "cassandra_report.py")], input=ran.stdout, capture_output=True, text=True, check=True).stdout
-        self.assertEqual(text.count("F  Ashlar"), 3)
+        self.assertEqual((text.count("F  Ashlar"), text.count("A1 Ashlar")), (4, 3))
 
 
 class Ratios(unittest.TestCase):
     def test_each_ratio_is_judged_by_its_own_target(self):
         def result(store, per_second, cpu_us, p99_us, killed_p99_us):
             return {"store": store, "workload": "a", "closed": {"per_second": per_second, "cpu_us": cpu_us}, "fixed": {"p99_us": p99_us},
-                    "killed": {"p99_us": killed_p99_us}}
+                    "share": {"p50_us": per_second, "p99_us": 2 * p99_us}, "killed": {"p99_us": killed_p99_us}}
 
         ratios = compare({"stores": {"ashlar": {"anonymous_bytes": 30}, "cassandra": {"anonymous_bytes": 100}},
                           "results": [result("cassandra", 100, 50, 10, 20), result("ashlar", 290, 10, 3, 40)]})
         self.assertEqual([(row["figure"], row["ratio"], row["met"]) for row in ratios],
-                         [("throughput", 2.9, False), ("p99", 0.3, True), ("p99 while a node is killed", 2, False), ("CPU per request", 0.2, None),
-                          ("memory", 0.3, False)])
+                         [("throughput", 2.9, False), ("p99", 0.3, True), ("p50 at equal shares", 2.9, None), ("p99 at equal shares", 0.3, None),
+                          ("p99 while a node is killed", 2, False), ("CPU per request", 0.2, None), ("memory", 0.3, False)])

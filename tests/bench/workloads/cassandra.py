@@ -1,10 +1,13 @@
 #!/usr/bin/python3
 """Runs workloads A, B, C and F of the real YCSB against three Ashlar nodes and three Cassandra nodes.
 
+In these four, an update writes all ten fields of a record. A1 is workload A with YCSB's default of one field, for which Cassandra has a
+column for each field, whereas Ashlar reads the record and writes it back.
+
 Both stores keep three replicas, read and write at quorum, and sync a write before they acknowledge it. They run one after another, each alone.
-After a warm-up, each workload runs as a closed loop, for throughput and CPU time, and then at a fixed rate, for latency. In the last phase,
-one node is killed. The exit code is 1 if the load fails, a value is wrong or missing, a store cannot sustain the rate, or a measured request
-fails while all nodes are up. docs/internals/benchmarks.md describes the method.
+After a warm-up, each workload runs as a closed loop, for throughput and CPU time. Its latency is then measured at a fixed rate, and at a share
+of the store's own throughput. In the last phase, one node is killed. The exit code is 1 if the load fails, a value is wrong or missing, a store
+cannot sustain the rate, or a measured request fails while all nodes are up. docs/internals/benchmarks.md describes the method.
 """
 
 import argparse
@@ -18,11 +21,11 @@ import time
 from typing import Any
 
 from cassandra_cluster import Cassandra, check_machine, is_busy, recommended_heap_mib
-from cassandra_report import compare, show
+from cassandra_report import PHASES, compare, show
 from phases import Figures, finish, positive, progress, setting, some_of
 from resource_usage import usage_of
 from stores import ROOT, Ashlar, InvalidRun, Store, harness
-from ycsb_client import WORKLOADS, Ycsb, compile_bindings, fetch_class_path
+from ycsb_client import FIELDS_TABLE, WORKLOADS, Ycsb, compile_bindings, fetch_class_path
 
 STORES = ("ashlar", "cassandra")
 WARM_UP_ROUND_S = 5
@@ -93,26 +96,36 @@ def check_servers(store: Store) -> None:
         raise InvalidRun("a node exited during the run")
 
 
+def pace_of(phase: str, result: Figures, given: argparse.Namespace) -> tuple[int, int]:
+    """Returns the duration and the rate of a phase. `result` holds the earlier phases of the same workload."""
+    if phase == "closed":
+        return given.seconds, 0
+    return given.latency_seconds, given.rate if phase == "fixed" else max(1, round(result["closed"]["per_second"] * given.share / 100))
+
+
 def run_phases(name: str, store: Store, client: Ycsb, given: argparse.Namespace, document: Figures) -> None:
-    progress(f"{store.title}: loading {given.keys:,} records")
-    summary = document["stores"][name] = {"title": store.title, "load_s": round(client.load(), 1)}
+    tables = dict.fromkeys(WORKLOADS[workload]["table"] for workload in given.workloads)
+    progress(f"{store.title}: loading {given.keys:,} records into " + " and ".join(tables))
+    summary = document["stores"][name] = {"title": store.title, "load_s": round(sum(map(client.load, tables)), 1)}
     summary["warm_up"] = warm_up(store, client, given, document["warm_up_s"][name])
     results = {workload: {"store": name, "workload": workload} for workload in given.workloads}
     # The closed loops come first, so that the latency is measured when the JVMs are warmest.
-    for phase, rate in (("closed", 0), ("fixed", given.rate)):
+    for phase in PHASES:
         for workload, result in results.items():
+            seconds, rate = pace_of(phase, result, given)
             rest_s = await_quiet(store)
-            figures = result[phase] = {"rest_s": rest_s, **measure(store, client, workload, given.threads, given.seconds, rate)}
+            figures = result[phase] = {"rest_s": rest_s, **measure(store, client, workload, given.threads, seconds, rate)}
             check_servers(store)
             where = f"{store.title}, workload {workload.upper()}, {phase}"
             progress(f"{where}: {figures['per_second']:,.0f} req/s, p99 {figures['p99_us'] / 1000:.1f} ms")
             if figures["failed"]:
                 document["problems"].append(f"{where}: {figures['failed']:,} requests failed" + client.last_errors())
-            if not figures["kept_rate"]:
-                document["problems"].append(f"{where}: it did not sustain {rate:,} req/s; choose a lower --rate")
+            # The closed loop has shown that the store can sustain its share, so a backlog there is a result, as long as every request was sent.
+            if figures["unsent"] or (phase == "fixed" and not figures["kept_rate"]):
+                document["problems"].append(f"{where}: it did not sustain {rate:,} req/s; choose a lower --{'share' if phase == 'share' else 'rate'}")
     document["results"] += results.values()
     for figure in ("anonymous_bytes", "resident_bytes"):
-        summary[figure] = max(result[phase][figure] for result in results.values() for phase in ("closed", "fixed"))
+        summary[figure] = max(result[phase][figure] for result in results.values() for phase in PHASES)
     if isinstance(store, Cassandra):
         summary["heap_in_use_bytes"] = sum(node.heap_in_use_bytes() for node in store.nodes)
     killed = results[given.workloads[0]]["killed"] = measure_kill(store, client, given)
@@ -129,11 +142,13 @@ def start(name: str, workspace: Any, server_path: str, given: argparse.Namespace
     # The harness would raise the timeout, whereas both stores should run with their defaults.
     ashlar = Ashlar(workspace, 3, {"sync.mode": "always", "limits.request_timeout": "5s", **dict(given.set)})
     ashlar.title = "Ashlar"
+    ashlar.create_table(FIELDS_TABLE, "")
     return ashlar, {"db": "ashlar.ycsb.AshlarBinding", "ashlar.endpoints": ",".join(node.endpoint for node in ashlar.cluster.daemons)}
 
 
 def run(given: argparse.Namespace, document: Figures) -> None:
-    document.update({name: getattr(given, name) for name in ("keys", "seconds", "threads", "rate", "heap_mib")}, cores=len(os.sched_getaffinity(0)),
+    document.update({name: getattr(given, name) for name in ("keys", "seconds", "latency_seconds", "threads", "rate", "heap_mib")},
+                    share_percent=given.share, cores=len(os.sched_getaffinity(0)),
                     warm_up_s={"ashlar": given.ashlar_warm_up or min(given.warm_up, 60), "cassandra": given.warm_up},
                     settings={"ashlar": dict(given.set), "cassandra": dict(given.cassandra_set)}, ratios=[], stores={}, results=[])
     with harness().Workspace() as build:
@@ -168,12 +183,15 @@ def main() -> None:
     parser.add_argument("--quick", action="store_true", help="use fewer keys and shorter phases, which leaves Cassandra too cold for a fair result")
     parser.add_argument("--json", action="store_true", help="print one JSON document, which cassandra_report.py can turn into the text")
     parser.add_argument("--stores", type=some_of(*STORES), default=list(STORES), help=f"some of {','.join(STORES)}")
-    parser.add_argument("--workloads", type=some_of(*WORKLOADS), default=list(WORKLOADS), help="some of a,b,c,f; the first also runs while a node is killed")
+    parser.add_argument("--workloads", type=some_of(*WORKLOADS), default=list(WORKLOADS), help="some of a,a1,b,c,f; the first also runs while a node is killed")
     parser.add_argument("--keys", type=positive, help="records of 1,000 bytes (default: 200,000, or 20,000 with --quick)")
-    parser.add_argument("--seconds", type=positive, help="duration of each phase (default: 60, or 5 with --quick)")
+    parser.add_argument("--seconds", type=positive, help="duration of each closed loop, and of the phase with a killed node (default: 60, or 5 with --quick)")
+    parser.add_argument("--latency-seconds", type=positive, metavar="SECONDS", help="duration of the other phases (default: half of --seconds)")
     parser.add_argument("--warm-up", type=positive, metavar="SECONDS", help="Cassandra's warm-up (default: 600, or 20 with --quick)")
     parser.add_argument("--ashlar-warm-up", type=positive, metavar="SECONDS", help="Ashlar's warm-up (default: the same, but at most 60)")
     parser.add_argument("--rate", type=positive, help="the fixed rate (default: 1,000 req/s, or 200 with --quick)")
+    parser.add_argument("--share", type=positive, default=50, metavar="PERCENT",
+                        help="latency is also measured at this share of each store's own throughput (default: 50)")
     parser.add_argument("--threads", "--connections", type=positive, default=32, help="YCSB's threads, each with one request in flight (default: 32)")
     parser.add_argument("--heap-mib", type=positive, default=recommended_heap_mib(),
                         help="the heap of each Cassandra node (default: half of its third of the memory, here %(default)s)")
@@ -183,6 +201,9 @@ def main() -> None:
     given = parser.parse_args()
     for name, usual, quick in (("keys", 200_000, 20_000), ("seconds", 60, 5), ("warm_up", 600, 20), ("rate", 1000, 200)):
         setattr(given, name, getattr(given, name) or (quick if given.quick else usual))
+    given.latency_seconds = given.latency_seconds or (given.seconds + 1) // 2
+    if given.share >= 100:
+        parser.error(f"--share {given.share} is not below 100")
     finish(given, run, show)
 
 

@@ -8,9 +8,10 @@ from phases import Figures, ratio, ratio_text
 
 # Each figure's name, its phase and field in a result, and the lower and upper target for its ratio.
 COMPARED = (("throughput", "closed", "per_second", 3, None), ("p99", "fixed", "p99_us", None, 1 / 3),
+            ("p50 at equal shares", "share", "p50_us", None, None), ("p99 at equal shares", "share", "p99_us", None, None),
             ("p99 while a node is killed", "killed", "p99_us", None, 1 / 3), ("CPU per request", "closed", "cpu_us", None, None))
 MEMORY_MAX = 1 / 4
-PHASES = ("closed", "fixed")
+PHASES = ("closed", "fixed", "share")
 COMPILER_SHARE_MAX = 0.1
 
 
@@ -46,7 +47,7 @@ def show_ratios(ratios: list[Figures]) -> None:
     for row in ratios:
         target = f"at least {row['at_least']:.2f}" if row["at_least"] else f"at most {row['at_most']:.2f}" if row["at_most"] else "none"
         verdict = {True: "met", False: "MISSED", None: ""}[row["met"]]
-        print(f"{(row['workload'] or ' ').upper()}  {row['figure']:31}{ratio_text(row['ratio']):>8}   {target:16}{verdict}".rstrip())
+        print(f"{(row['workload'] or '').upper():3}{row['figure']:31}{ratio_text(row['ratio']):>8}   {target:16}{verdict}".rstrip())
     print()
 
 
@@ -59,10 +60,11 @@ def show(document: Figures) -> None:
     if compiler_share > COMPILER_SHARE_MAX:
         print(f"Cassandra was not warm: its JIT compilers took up to {compiler_share:.0%} of its CPU time. This favours Ashlar; raise --warm-up.\n")
     stores = document["stores"]
-    results = [(f"{result['workload'].upper()}  {stores[result['store']]['title']}", result)
+    results = [(f"{result['workload'].upper():3}{stores[result['store']]['title']}", result)
                for result in sorted(document["results"], key=lambda result: str(result["workload"]))]
-    print(f"{document['keys']:,} records of 1,000 bytes, Zipf distribution, {document['threads']} threads, {document['seconds']} s per phase. "
-          f"Three nodes and YCSB share {document['cores']} cores.")
+    print(f"{document['keys']:,} records of 1,000 bytes, Zipf distribution, {document['threads']} threads, {document['seconds']} s per closed loop "
+          f"and {document['latency_seconds']} s per rate. Three nodes and YCSB share {document['cores']} cores.")
+    print("An update writes all ten fields, except in A1, where it writes one and Cassandra has a column for each field.")
     for name, settings in document["settings"].items():
         for key, value in settings.items():
             print(f"{name.capitalize()} ran with {key}={value}.")
@@ -71,12 +73,16 @@ def show(document: Figures) -> None:
     for title, result in results:
         closed = result["closed"]
         print_row(title, [*(f"{closed[name]:,.0f}" for name in ("per_second", "cpu_us", "compiler_cpu_us", "client_cpu_us")), str(closed["failed"])])
-    for phase, heading in (("fixed", "from the time at which each request was due"), ("killed", "with one node killed after a quarter of the phase")):
-        print(f"\nAt {document['rate']:,} req/s, {heading}:")
-        print_row("", ["p50 ms", "p99 ms", "p99.9 ms", "max ms", "failed"])
+    for phase, heading in (("fixed", f"{document['rate']:,} req/s, from the time at which each request was due"),
+                           ("share", f"{document['share_percent']}% of each store's own throughput in the closed loop"),
+                           ("killed", f"{document['rate']:,} req/s, with one node killed after a quarter of the phase")):
+        print(f"\nAt {heading}:")
+        print_row("", ["req/s", "share", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "failed"])
         for title, result in results:
             if phase in result:
-                print_row(title, latency_cells(result[phase]) + ([f"   the node exited in {result[phase]['exit_ms']} ms"] if phase == "killed" else []))
+                figures = result[phase]
+                print_row(title, [f"{figures['rate']:,}", f"{figures['rate'] / result['closed']['per_second']:.0%}", *latency_cells(figures),
+                                  *([f"   the node exited in {figures['exit_ms']} ms"] if phase == "killed" else [])])
     print()
     for name, store in stores.items():
         if "resident_bytes" in store:

@@ -14,10 +14,15 @@ from stores import ROOT, TABLE, InvalidRun
 
 SOURCES = ROOT / "tests/bench/ycsb"
 LIBRARY = ROOT / "clients/java/client/src/main/java"
-# The proportions of YCSB's files workloads/workloada and so on, which are not part of its jar.
-WORKLOADS = {name: {"readproportion": read, "updateproportion": update, "readmodifywriteproportion": both}
-             for name, read, update, both in (("a", 0.5, 0.5, 0), ("b", 0.95, 0.05, 0), ("c", 1, 0, 0), ("f", 0.5, 0, 0.5))}
-RECORDS = {"table": TABLE, "fieldcount": 10, "fieldlength": 100, "requestdistribution": "zipfian", "writeallfields": "true", "dataintegrity": "true"}
+FIELDS_TABLE = TABLE + "_fields"
+# The properties of each table. Writing one field in an update is YCSB's default.
+TABLES = {TABLE: {"writeallfields": "true"}, FIELDS_TABLE: {"writeallfields": "false", "cassandra.columnperfield": "true"}}
+# The proportions are those of YCSB's files workloads/workloada and so on, which are not part of its jar.
+WORKLOADS: dict[str, dict[str, Any]] = {
+    name: {"table": table, **TABLES[table], "readproportion": read, "updateproportion": update, "readmodifywriteproportion": both}
+    for name, table, read, update, both in (("a", TABLE, 0.5, 0.5, 0), ("a1", FIELDS_TABLE, 0.5, 0.5, 0), ("b", TABLE, 0.95, 0.05, 0),
+                                            ("c", TABLE, 1, 0, 0), ("f", TABLE, 0.5, 0, 0.5))}
+RECORDS = {"table": TABLE, "fieldcount": 10, "fieldlength": 100, "requestdistribution": "zipfian", "dataintegrity": "true"}
 # With this young generation, the client's own collections are rare and take a few milliseconds.
 JVM_OPTIONS = ["-Xms1g", "-Xmx1g", "-Xmn768m", "-XX:+UseParallelGC", "-XX:+AlwaysPreTouch", "-XX:+PerfDisableSharedMem"]
 PATIENCE_S = 600
@@ -91,9 +96,9 @@ class Ycsb:
         assert self.process.stdin
         print(*assignments(properties), file=self.process.stdin, flush=True)
 
-    def load(self) -> float:
+    def load(self, table: str = TABLE) -> float:
         """Inserts every record, and returns the seconds that it took. A server that has just started may time out, so inserts are retried."""
-        self.start_phase(dotransactions="false", operationcount=self.keys, threadcount=LOAD_THREADS, seconds=0, target=0,
+        self.start_phase(table=table, **TABLES[table], dotransactions="false", operationcount=self.keys, threadcount=LOAD_THREADS, seconds=0, target=0,
                          core_workload_insertion_retry_limit=3, core_workload_insertion_retry_interval=1)
         report = self.read_report(PATIENCE_S + self.keys / 100)
         inserted = report["statuses"].get("INSERT OK", 0)

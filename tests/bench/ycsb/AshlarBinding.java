@@ -30,14 +30,14 @@ public final class AshlarBinding extends RecordBinding {
       store.close();
       throw e;
     }
-    return new Client() {
+    return new ValueClient() {
       @Override
-      public byte[] get(String key) {
+      protected byte[] get(String key) {
         return table.get(key).orElse(null);
       }
 
       @Override
-      public void put(String key, byte[] value) {
+      protected void put(String key, byte[] value) {
         table.put(key, value);
       }
 

@@ -17,21 +17,53 @@ import site.ycsb.DBException;
 import site.ycsb.Status;
 
 /**
- * A YCSB binding that stores each record as one value. Both stores use it, so they receive the same requests with the same bytes.
+ * The common part of the YCSB bindings of both stores, so that they receive the same requests with the same bytes.
  *
- * <p>YCSB creates an instance for each thread. The instances share one client, which the last of them closes.
+ * <p>YCSB creates an instance for each thread. The instances share one client for each table, and the last of them closes the clients.
  */
 public abstract class RecordBinding extends DB {
   /** The client of a store, for the table that the property {@code table} names. It must be thread-safe. */
   protected interface Client {
-    /** Returns null if the key has no value. */
-    byte[] get(String key);
+    /** Adds all fields of the record to {@code record}. */
+    Status read(String key, Map<String, ByteIterator> record);
 
-    void put(String key, byte[] value);
+    void write(String key, Map<String, ByteIterator> fields);
+
+    /** Whether a write leaves the fields that it does not name as they are. */
+    boolean keepsOtherFields();
 
     void remove(String key);
 
     void close();
+  }
+
+  /** A client that stores each record as one value. */
+  protected abstract static class ValueClient implements Client {
+    protected ValueClient() {}
+
+    /** Returns null if the key has no value. */
+    protected abstract byte[] get(String key);
+
+    protected abstract void put(String key, byte[] value);
+
+    @Override
+    public final Status read(String key, Map<String, ByteIterator> record) {
+      byte[] value = get(key);
+      if (value == null) {
+        return Status.NOT_FOUND;
+      }
+      return decode(value, record) ? Status.OK : Status.UNEXPECTED_STATE;
+    }
+
+    @Override
+    public final void write(String key, Map<String, ByteIterator> fields) {
+      put(key, encode(fields));
+    }
+
+    @Override
+    public final boolean keepsOtherFields() {
+      return false;
+    }
   }
 
   /** This is longer than the servers' timeouts, so that a client does not give up on a request that can still succeed. */
@@ -39,7 +71,7 @@ public abstract class RecordBinding extends DB {
 
   private static final int LOGGED_FAILURES_MAX = 20;
   private static final AtomicInteger failures = new AtomicInteger();
-  private static Client shared;
+  private static final Map<String, Client> shared = new HashMap<>();
   private static int users;
 
   private Client client;
@@ -60,16 +92,17 @@ public abstract class RecordBinding extends DB {
   @Override
   public final void init() throws DBException {
     writesAllFields = Boolean.parseBoolean(getProperties().getProperty("writeallfields"));
+    String table = getProperties().getProperty("table", "usertable");
     synchronized (RecordBinding.class) {
-      if (users == 0) {
+      if (!shared.containsKey(table)) {
         try {
-          shared = connect(getProperties(), getProperties().getProperty("table", "usertable"));
+          shared.put(table, connect(getProperties(), table));
         } catch (RuntimeException e) {
           throw new DBException("cannot connect: " + e.getMessage(), e);
         }
       }
       users++;
-      client = shared;
+      client = shared.get(table);
     }
   }
 
@@ -77,7 +110,8 @@ public abstract class RecordBinding extends DB {
   public final void cleanup() {
     synchronized (RecordBinding.class) {
       if (client != null && --users == 0) {
-        shared.close();
+        shared.values().forEach(Client::close);
+        shared.clear();
       }
       client = null;
     }
@@ -85,17 +119,17 @@ public abstract class RecordBinding extends DB {
 
   @Override
   public final Status read(String table, String key, Set<String> fields, Map<String, ByteIterator> result) {
-    byte[] value;
+    Status status;
     try {
-      value = client.get(key);
+      status = client.read(key, result);
     } catch (RuntimeException e) {
       return failed("read", key, e);
     }
-    if (value == null) {
-      return Status.NOT_FOUND;
+    if (status == Status.NOT_FOUND) {
+      return status;
     }
     // YCSB verifies only the fields that it is given, so it would not notice a missing one.
-    if (!decode(value, result) || (fields != null && !result.keySet().containsAll(fields))) {
+    if (!status.isOk() || (fields != null && !result.keySet().containsAll(fields))) {
       result.clear();
       return Status.UNEXPECTED_STATE;
     }
@@ -108,7 +142,7 @@ public abstract class RecordBinding extends DB {
   @Override
   public final Status insert(String table, String key, Map<String, ByteIterator> values) {
     try {
-      client.put(key, encode(values));
+      client.write(key, values);
       return Status.OK;
     } catch (RuntimeException e) {
       // YCSB retries an insert with the same iterators, which would otherwise yield empty fields.
@@ -117,10 +151,10 @@ public abstract class RecordBinding extends DB {
     }
   }
 
-  /** Without {@code writeallfields}, this reads the record and writes it back, which is not atomic. */
+  /** To change some fields of a record that is one value, this reads the record and writes it back, which is not atomic. */
   @Override
   public final Status update(String table, String key, Map<String, ByteIterator> values) {
-    if (writesAllFields) {
+    if (writesAllFields || client.keepsOtherFields()) {
       return insert(table, key, values);
     }
     Map<String, ByteIterator> record = new HashMap<>();
