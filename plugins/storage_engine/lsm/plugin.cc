@@ -8,8 +8,8 @@
 namespace {
 
 // One memtable takes writes, one is being flushed, and the memory of a third is kept for the next one.
-constexpr ashlar::Resource lsm_resources[]{{"block_cache_bytes", ashlar::Resource::Kind::memory, 1, 22},
-                                           {"index_cache_bytes", ashlar::Resource::Kind::memory, 1, 8},
+constexpr ashlar::Resource lsm_resources[]{{"block_cache_bytes", ashlar::Resource::Kind::memory, 1, 15},
+                                           {"index_cache_bytes", ashlar::Resource::Kind::memory, 1, 15},
                                            {"memtable_bytes", ashlar::Resource::Kind::memory, 3, 25},
                                            {"disk_reserve_bytes", ashlar::Resource::Kind::disk_reserve}};
 

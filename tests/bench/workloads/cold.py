@@ -39,7 +39,8 @@ def run(given: argparse.Namespace, document: Figures) -> None:
     data, seconds = Data(given.keys, given.value_bytes), given.seconds or (10 if given.quick else 60)
     document.update(data._asdict(), seconds=seconds, memory_mib=given.memory_mib, stores={}, skipped=[], ratios={})
     with memory_limit(given.memory_mib << 20) as launcher:
-        sizes = [fitted_mib(launcher, setting) for setting in ("block_cache_bytes", "memtable_bytes")]
+        # Kvrocks keeps its indexes and filters in its block cache.
+        sizes = [fitted_mib(launcher, "block_cache_bytes") + fitted_mib(launcher, "index_cache_bytes"), fitted_mib(launcher, "memtable_bytes")]
         for name in given.stores:
             if name == "kvrocks" and not shutil.which("kvrocks"):
                 document["skipped"].append(name)
