@@ -161,8 +161,8 @@ def enter_own_mounts():
 
 
 class Root:
-    def __init__(self, workspace, name="root", over=None, base=LOWEST):
-        """Creates a root file system on top of `base`. `over` names an additional layer of packages from make_layer()."""
+    def __init__(self, workspace, name="root", over=None, base=None):
+        """Creates a root file system on top of `base`, or else of LOWEST. `over` names an additional layer of packages from make_layer()."""
         self.name = name
         self.path = workspace.file(name)
         self.process = None
@@ -174,7 +174,7 @@ class Root:
         os.mkdir(changes + "/upper")
         os.mkdir(changes + "/work")
         run("mount", "-t", "overlay", "overlay", "-o", "lowerdir=%s%s,upperdir=%s/upper,workdir=%s/work" % (
-            layer(over) + ":" if over else "", base, changes, changes), self.path)
+            layer(over) + ":" if over else "", base or LOWEST, changes, changes), self.path)
         run("mount", "-t", "proc", "proc", self.path + "/proc")
         run("mount", "-t", "tmpfs", "tmpfs", self.path + "/dev")
         for name in ("null", "zero", "full", "random", "urandom"):
