@@ -199,8 +199,8 @@ struct StatusResponse {
   /** The name of the replicator plugin in use, which may differ from the configured one. */
   27: optional string replicator
   /**
-   * True if this node was decommissioned and has seen all its partitions reach other nodes. It is false after a restart,
-   * and for a node that was force-removed, whose disk may hold the last copy of some keys.
+   * True if this node was decommissioned and has seen all its partitions reach other nodes. It is false for a node
+   * that was force-removed, whose disk may hold the last copy of some keys.
    */
   28: optional bool handed_over
   /** Only the first five members that are up report the mirror targets. Nodes before 0.16.0 do not send this field. */

@@ -14,6 +14,7 @@ namespace ashlar::ledger {
 namespace {
 
 constexpr std::uint64_t magic = 0x3152474452485341;  // "ASHRDGR1", little-endian
+constexpr std::uint32_t format_with_handover = 1600;
 constexpr std::uint32_t format_with_rounds = 800;
 /// Has the fields of format 300, and says by its number that entries may have request records.
 constexpr std::uint32_t format_with_records = 700;
@@ -57,6 +58,7 @@ bool has_lives(const State& state) {
 }
 
 std::uint32_t format_of(const State& state) {
+    if (state.has_handed_over) return format_with_handover;
     if (state.round_lease != 0) return format_with_rounds;
     if (state.keeps_request_records) return format_with_records;
     const bool has_protocols = std::ranges::any_of(state.addresses, [](const Address& at) { return at.protocol != 0; });
@@ -115,6 +117,7 @@ Bytes encode_body(const State& state) {
     if (format_of(state) < format_with_rounds) return body;
     out.u8(state.keeps_request_records ? 1 : 0);
     out.varint(state.round_lease);
+    if (format_of(state) >= format_with_handover) out.u8(state.has_handed_over ? 1 : 0);
     return body;
 }
 
@@ -163,8 +166,8 @@ Result<State> decode(View bytes) {
         return fail(Code::corrupt,
                     kit::text("the node metadata file (", bytes.size(), " bytes) is corrupt: bad magic number"));
     }
-    if (found_format > format_with_rounds)
-        return kit::newer_format("the node metadata file", found_format, format_with_rounds);
+    if (found_format > format_with_handover)
+        return kit::newer_format("the node metadata file", found_format, format_with_handover);
     if (found_format < oldest_format) {
         return fail(Code::corrupt, kit::text("the node metadata file is corrupt: unknown format ", found_format));
     }
@@ -219,6 +222,7 @@ Result<State> decode(View bytes) {
         state.keeps_request_records = in.u8() == 1;
         state.round_lease = in.varint();
     }
+    if (found_format >= format_with_handover) state.has_handed_over = in.u8() == 1;
     if (!in.done() || state.incarnation > incarnation_max)
         return fail(Code::corrupt, "the node metadata file has a valid checksum but malformed contents");
     state.agreed = std::move(*agreed);

@@ -117,6 +117,9 @@ void learn(State& state, Agreed decided) {
     for (port::Table& table : gone(state.agreed, decided)) state.dropped.push_back(std::move(table));
     state.agreed = std::move(decided);
     state.vote = Vote{};
+    if (!state.is_member()) return;
+    const bool is_leaving = state.agreed.ring.member(state.node) == nullptr;
+    state.has_handed_over = is_leaving && (state.has_handed_over || state.agreed.move.finished_in());
 }
 
 namespace {

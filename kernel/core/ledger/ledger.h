@@ -75,6 +75,12 @@ struct State {
     bool keeps_request_records = false;
     /// No leader of a serial table was promised a higher round (features/serial/promises.h).
     std::uint64_t round_lease = 0;
+    /// This node is leaving or has left, and has seen all its partitions reach other nodes.
+    bool has_handed_over = false;
+    /// Whether this node is a member. It ceases to be one as soon as it is force-removed.
+    bool is_member() const {
+        return agreed.member(node) != nullptr && !std::ranges::binary_search(agreed.move.dead, node);
+    }
     /// Which life of this node it is: above that of every earlier one.
     std::uint32_t life() const { return incarnation << 16 | starts; }
     std::uint32_t known_life() const { return known_as != 0 ? known_as : life(); }

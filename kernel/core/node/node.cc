@@ -202,7 +202,7 @@ Facts Node::facts() const {
                  !components.quarantine.is_active() && !components.is_lost(),
                  components.members.refused(),
                  components.members.used(),
-                 components.leftovers.has_handed_over()};
+                 components.changes.state().has_handed_over};
 }
 
 }  // namespace ashlar::node

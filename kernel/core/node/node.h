@@ -82,7 +82,7 @@ struct Facts {
     bool serves_requests = true;            ///< False in quarantine, or if a cluster recovery removed this node.
     std::map<NodeId, std::string> refused;  ///< The nodes with incompatible plugins or protocols, and how each differs.
     member::Resolvers resolvers_used;       ///< The conflict resolvers of all tables.
-    bool has_handed_over = false;           ///< See repair::Leftovers::has_handed_over().
+    bool has_handed_over = false;           ///< See ledger::State::has_handed_over.
 };
 
 struct Controls;

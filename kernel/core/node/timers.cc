@@ -71,7 +71,7 @@ const Node::Components::Timer Node::Components::timers[] = {
          at.guard.audit().pump(turn.now.steady);
      },
      [](const Components& at) { return std::min(at.rights_survey.due(), at.guard.audit().due()); }, false},
-    {[](Components& at, const port::Turn& turn) { at.leftovers.pump(turn, at.changes.state().agreed); },
+    {[](Components& at, const port::Turn& turn) { at.leftovers.pump(turn, at.changes.state()); },
      [](const Components& at) { return at.leftovers.due(); }, false},
     {[](Components& at, const port::Turn& turn) { at.hints.pump(turn); },
      [](const Components& at) { return at.hints.due(); }},

@@ -15,26 +15,16 @@ constexpr Duration hints_pause = seconds(1);
 
 }  // namespace
 
-void Leftovers::note_membership(const ledger::Agreed& agreed) {
-    if (std::exchange(noted_in_, agreed.epoch()) == agreed.epoch()) return;
-    const NodeId self = catalogue_.self();
-    is_member_ = agreed.member(self) != nullptr && !std::ranges::binary_search(agreed.move.dead, self);
-    if (!is_member_) return;
-    const bool is_leaving = agreed.ring.member(self) == nullptr;
-    has_handed_over_ = is_leaving && (has_handed_over_ || agreed.move.finished_in());
-}
-
-std::vector<Leftovers::Run> Leftovers::foreign() const {
-    if (catalogue_.ring()->members.size() < 2 || !(is_member_ || has_handed_over_)) return {};
+std::vector<Leftovers::Run> Leftovers::foreign(const ledger::State& state) const {
+    if (catalogue_.ring()->members.size() < 2 || !(state.is_member() || state.has_handed_over)) return {};
     return foreign_ranges(catalogue_.owned(), engine_);
 }
 
-void Leftovers::pump(const port::Turn& turn, const ledger::Agreed& agreed) {
-    note_membership(agreed);
+void Leftovers::pump(const port::Turn& turn, const ledger::State& state) {
     if (working_) return;
     if (epoch_ != ring_epoch()) {
         epoch_ = ring_epoch();
-        foreign_ = foreign();
+        foreign_ = foreign(state);
         look_at_ = turn.now.steady + ring_change_pause;
     }
     if (foreign_.empty() || turn.now.steady < look_at_) return;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "ashlar/host.h"
-#include "ledger/agreed.h"
+#include "ledger/ledger.h"
 #include "port/works.h"
 #include "repair/foreign_ranges.h"
 #include "repair/hash_tree/forest.h"
@@ -26,16 +26,13 @@ public:
               const tables::MissedWrites& missed, Log& log)
         : engine_(engine), forest_(forest), works_(works), catalogue_(catalogue), missed_(missed), log_(log) {}
 
-    void pump(const port::Turn& turn, const ledger::Agreed& agreed);
-    /// Whether this node is leaving or has left, and has seen since its start that all its partitions have moved.
-    bool has_handed_over() const { return has_handed_over_; }
+    void pump(const port::Turn& turn, const ledger::State& state);
     Instant due() const { return working_ || (foreign_.empty() && epoch_ == ring_epoch()) ? port::never : look_at_; }
 
 private:
     using Run = ForeignRange;
     Epoch ring_epoch() const { return catalogue_.ring()->epoch; }
-    void note_membership(const ledger::Agreed& agreed);
-    std::vector<Run> foreign() const;
+    std::vector<Run> foreign(const ledger::State& state) const;
     bool holds_hints() const { return !missed_.all_delivered() || !missed_.missed().empty(); }
     void drop(const Run& run);
     void log_dropped();
@@ -50,9 +47,6 @@ private:
     std::vector<Run> foreign_;  ///< The ranges that have yet to be checked. The last is next.
     std::size_t dropped_ = 0;   ///< The ranges dropped since the last log line.
     bool working_ = false;
-    Epoch noted_in_;          ///< The epoch for which the next two fields were computed.
-    bool is_member_ = false;  ///< False from the moment at which this node is force-removed.
-    bool has_handed_over_ = false;
     Instant look_at_{0};
 };
 
