@@ -12,7 +12,7 @@ import threading
 import unittest
 from unittest import mock
 
-from client import admin
+from client import PutRequest, StoreError, admin
 from cluster import QUICK, Cluster
 from harness import PATIENCE_S, ROOT, Cli, Workspace, clean_environment, closed_port, wait_until
 
@@ -137,17 +137,18 @@ class Framework:
 
     def full_cache(self, *options):
         """Returns a cache whose table is at its quota, and holds the keys "0" to "99"."""
-        import ashlar
         cache, alter = self.own_table(*options)
         cache.set_many({str(at): os.urandom(5000) for at in range(100)})
         alter("--quota-bytes", "1KiB")
 
-        def is_full():
-            try:
-                cache._cache.table.put_many({os.urandom(8).hex(): b"x" for _ in range(30)})
-            except ashlar.Unavailable as why:
-                return why.reason == "quota_exceeded" and len(why.failed or range(30)) == 30
-        wait_until("the quota", is_full)
+        def is_full(node):
+            with cluster.store(node) as store:
+                try:
+                    store.put(PutRequest(table=cache._cache.table._calls.table, key=os.urandom(8), value=b"x"))
+                except StoreError as why:
+                    return why.reason == "quota_exceeded"
+        for node in range(len(cluster.daemons)):
+            wait_until("the node to enforce the quota", lambda: is_full(node))
         return cache
 
     def test_a_table_at_its_quota_caches_nothing_new_and_fails_no_miss(self):
