@@ -37,6 +37,19 @@ class Contents(Portable):
         root = Root(self.workspace)
         self.assertEqual(self.plays(root, self.unpack(root) + "/bin/ashlar").stop(), 0)
 
+    @unittest.skipUnless(shutil.which("cmake"), "needs cmake")
+    def test_cmake_finds_the_library_in_the_tarball_without_debians_directories(self):
+        run("tar", "--extract", "--file", TARBALLS[0], "--directory", self.workspace.path)
+        tree, = glob.glob(self.workspace.file("ashlar-*-linux-*"))
+        with open(self.workspace.file("CMakeLists.txt"), "w") as project:
+            project.write("cmake_minimum_required(VERSION 3.16)\nproject(trial CXX)\nunset(CMAKE_LIBRARY_ARCHITECTURE)\n"
+                          "find_package(ashlar-client REQUIRED)\n"
+                          'file(WRITE found "${ASHLAR_CLIENT_INCLUDE_DIRS}/ashlar/client.h;${pkgcfg_lib_ASHLAR_CLIENT_ashlar-client}")\n')
+        run("cmake", "-G", "Ninja", "-S", self.workspace.path, "-B", self.workspace.file("build"), "-DCMAKE_PREFIX_PATH=" + tree)
+        header, library = run("cat", self.workspace.file("found")).split(";")
+        self.assertTrue(os.path.samefile(header, tree + "/include/ashlar/client.h"))
+        self.assertEqual([library], glob.glob(tree + "/lib/*/libashlar-client.a"))
+
     def test_the_debian_packages_need_only_the_libraries_of_every_supported_system(self):
         for deb in debs():
             run("dpkg-deb", "--extract", deb, self.workspace.file("unpacked"))
