@@ -141,7 +141,7 @@ getent group ashlar >/dev/null || groupadd --system ashlar
 getent passwd ashlar >/dev/null || useradd --system --gid ashlar --home-dir /var/lib/ashlar --no-create-home --shell /sbin/nologin --comment Ashlar ashlar
 
 %post server
-if [ ! -e /var/lib/ashlar ]; then install -d -o ashlar -g ashlar -m 700 /var/lib/ashlar; fi
+if [ ! -e /var/lib/ashlar ] && [ ! -L /var/lib/ashlar ]; then install -d -o ashlar -g ashlar -m 700 /var/lib/ashlar; fi
 if [ -d /run/systemd/system ]; then systemctl daemon-reload || :; fi
 
 %preun server

@@ -84,6 +84,19 @@ class Installed(Packages):
         for place in ("/var/lib/ashlar", "/etc/ashlar"):
             self.assertFalse(os.path.exists(root.file(place)), place)
 
+    def test_the_server_installs_if_its_user_exists_without_its_group(self):
+        root = Root(self.workspace)
+        root.run("useradd", "--system", "--gid", "users", "ashlar")
+        root.install(debs(PACKAGES, "ashlar", "ashlar-server"))
+        self.serves(root)
+
+    def test_the_server_installs_if_its_data_directory_links_to_a_disk_that_is_not_mounted(self):
+        root = Root(self.workspace)
+        os.symlink("/disk/ashlar", root.file("/var/lib/ashlar"))
+        root.install(debs(PACKAGES, "ashlar-server"))
+        self.assertEqual(os.readlink(root.file("/var/lib/ashlar")), "/disk/ashlar")
+        self.assertFalse(os.path.exists(root.file("/disk")))
+
     def test_a_purge_succeeds_and_empties_data_directories_that_are_mount_points(self):
         root = Root(self.workspace)
         root.install(debs(PACKAGES, "ashlar-server"))
@@ -102,14 +115,14 @@ class Installed(Packages):
         self.assertNotIn("ashlar-server", root.run("dpkg-query", "--show"))
 
     def test_purging_one_package_leaves_the_files_of_the_other(self):
-        of_server = {"conf.d/node.yaml", "nodes/2.yaml", "node.pem", "tls/node.key"}
+        of_server = {"conf.d/node.yaml", "nodes/2.yaml", "node.pem"}
         of_operator = {"backup.key", "client-autoscale/client.key"}
         for purged, kept in ("ashlar-server", {"mirror-orders.env"}), ("ashlar", {"ashlar.yaml", *of_server}):
             root = Root(self.workspace, purged)
             root.install(debs(PACKAGES, "ashlar", "ashlar-server"))
             for name in ("mirror-orders.env", *of_server, *of_operator):
                 root.write("/etc/ashlar/" + name, "x")
-            root.run("chown", "ashlar", "/etc/ashlar/tls/node.key")  # The service does this to the node's certificate files.
+            root.run("chown", "--recursive", "ashlar", "/etc/ashlar")  # Operators do this when the node cannot read a file.
             root.run("dpkg", "--purge", purged)
             self.assertEqual(set(root.run("find", "/etc/ashlar", "-type", "f", "-printf", "%P ").split()), kept | of_operator, purged)
 
