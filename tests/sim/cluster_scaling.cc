@@ -58,6 +58,7 @@ void overlook_down(cli::autoscale::Seen& seen) {
         if (advice.state != "blocked" || newest == nullptr) continue;
         advice.state = "ample";
         advice.leave = newest->name;
+        advice.removable = {newest->name};
     }
 }
 
