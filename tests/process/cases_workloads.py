@@ -97,6 +97,12 @@ class Workloads(unittest.TestCase):
         text = subprocess.run([os.path.join(SCRIPTS, "workloads/endurance_report.py")], input=json.dumps(document), capture_output=True, text=True, check=True)
         self.assertIn(f"{len(document['backups'])} backups were completed", text.stdout)
 
+    def test_the_backup_benchmark_reports_what_each_backup_copies(self):
+        first, second = self.document("workloads/frequent_backups.py", "--quick", "--rate", "2", "--backups", "1", "--settle", "0")["backups"]
+        self.assertGreater(first["bytes_copied"], 1_000_000)
+        self.assertGreater(second["written_bytes"], 0)
+        self.assertGreaterEqual(second["bytes"], second["bytes_copied"])
+
     def test_tools_bench_rejects_the_removed_earlier_option(self):
         ran = subprocess.run([os.path.join(ROOT, "tools", "bench"), "--earlier", BUILD], capture_output=True, text=True, timeout=PATIENCE_S)
         self.assertEqual(ran.returncode, 2)
