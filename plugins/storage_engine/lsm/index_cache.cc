@@ -1,9 +1,9 @@
 #include "index_cache.h"
 
 #include <algorithm>
+#include <mutex>
+#include <shared_mutex>
 #include <utility>
-
-#include "try_lock.h"
 
 namespace ashlar::lsm {
 namespace {
@@ -29,15 +29,15 @@ IndexCache::Shelf::~Shelf() {
 
 IndexPtr IndexCache::Shelf::find(std::size_t section, bool may_wait) {
     Slot& slot = slots_[section];
-    const TryLock lock(slot.taken, may_wait);
+    const auto lock = may_wait ? std::shared_lock(slot.mutex) : std::shared_lock(slot.mutex, std::try_to_lock);
     if (!lock) return nullptr;
-    slot.was_used = true;
+    slot.was_used.store(true, std::memory_order_relaxed);
     return slot.index;
 }
 
 IndexPtr IndexCache::Shelf::pin(std::size_t section) {
     Slot& slot = slots_[section];
-    const TryLock lock(slot.taken, true);
+    const std::shared_lock lock(slot.mutex);
     slot.is_pinned = slot.index != nullptr;
     return slot.index;
 }
@@ -50,7 +50,7 @@ void IndexCache::Shelf::keep(std::size_t section, IndexPtr index, Offer offer) {
     Slot& slot = slots_[section];
     if (!cache_->has_room(cost) || slot.is_filled.load(std::memory_order_relaxed)) return;
     if (!std::exchange(is_listed_, true)) cache_->list(*this);
-    const TryLock lock(slot.taken);
+    const std::unique_lock lock(slot.mutex, std::try_to_lock);
     if (!lock) return;
     slot.index = std::move(index);
     slot.was_used = false;
@@ -83,8 +83,8 @@ void IndexCache::make_room(std::uint64_t bytes) {
 void IndexCache::pass(Shelf::Slot& slot) {
     if (!slot.is_filled.load(std::memory_order_relaxed)) return;
     IndexPtr evicted;  // It is declared before the lock, so that it is freed after the lock is released.
-    const TryLock lock(slot.taken);
-    if (!lock || slot.is_pinned || std::exchange(slot.was_used, false)) return;
+    const std::unique_lock lock(slot.mutex, std::try_to_lock);
+    if (!lock || slot.is_pinned || slot.was_used.exchange(false)) return;
     evicted = std::move(slot.index);
     slot.is_filled.store(false, std::memory_order_relaxed);
     bytes_.fetch_sub(cost_of(*evicted), std::memory_order_relaxed);

@@ -1,7 +1,7 @@
 // Keeps the indexes and Bloom filters of sections in memory, within a budget of bytes.
 //
 // Each SSTable has a shelf with a slot for each section, so a look-up needs no hash table, and the memory is freed with
-// the file. Indexes are evicted by the clock rule. The event loop never waits: if another thread is using a slot or
+// the file. Indexes are evicted by the clock rule. The event loop never waits: if another thread is changing a slot or
 // making room at that moment, it goes on without the cache.
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "table_format.h"
+#include "try_lock.h"
 
 namespace ashlar::lsm {
 
@@ -39,10 +40,10 @@ public:
     private:
         friend class IndexCache;
         struct Slot {
-            std::atomic_flag taken = ATOMIC_FLAG_INIT;
+            SharedTryMutex mutex;  ///< guards `index`
             std::atomic<bool> is_filled = false;
-            bool was_used = false;  ///< since the hand of the clock last passed
-            bool is_pinned = false;
+            std::atomic<bool> was_used = false;  ///< since the hand of the clock last passed
+            std::atomic<bool> is_pinned = false;
             IndexPtr index;
         };
 

@@ -11,11 +11,26 @@
 #include "run.h"
 #include "table_builder.h"
 #include "table_reader.h"
+#include "try_lock.h"
 
 namespace ashlar::lsm {
 namespace {
 
 constexpr std::uint64_t table_home = 77;
+
+TEST(SharedTryMutex, AdmitsManyReadersOrOneWriter) {
+    SharedTryMutex mutex;
+    mutex.lock_shared();
+    ASSERT_TRUE(mutex.try_lock_shared());
+    mutex.unlock_shared();
+    EXPECT_FALSE(mutex.try_lock());
+    mutex.unlock_shared();
+    ASSERT_TRUE(mutex.try_lock());
+    EXPECT_FALSE(mutex.try_lock_shared());
+    EXPECT_FALSE(mutex.try_lock());
+    mutex.unlock();
+    EXPECT_TRUE(mutex.try_lock());
+}
 
 TEST(Bloom, LetsFewAbsentKeysThroughAndAllPresentOnes) {
     std::vector<std::uint64_t> hashes;
