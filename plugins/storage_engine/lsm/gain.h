@@ -10,7 +10,7 @@ namespace ashlar::lsm {
 struct Gain {
     // What a rewrite of the file alone frees.
     double retired = 0;  ///< hidden entries, and unused bytes unless they are few
-    double ended = 0;  ///< expired values, and purgeable tombstones with nothing beneath them
+    double ended = 0;    ///< expired values, and purgeable tombstones with nothing beneath them
     /// Whether that rewrite would find anything at all that has ended.
     bool has_ended = false;
     double purgeable_entries = 0;
