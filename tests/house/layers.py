@@ -44,8 +44,6 @@ WORLD = re.compile(
 PLUGIN_LIBRARIES = {"storage_engine/lsm": r"<lz4\w*\.h>"}
 # Files that may include a header from WORLD. Most need a mutex for a short-lived lock, and explain why.
 ALLOWED_WORLD = {
-    "plugins/storage_engine/lsm/block_cache.h": {"<mutex>"},
-    "plugins/storage_engine/lsm/block_cache.cc": {"<mutex>"},
     "plugins/storage_engine/lsm/index_cache.cc": {"<mutex>", "<shared_mutex>"},  # only for the guards of its own lock
     # RocksDB calls these classes from whichever thread is using the database.
     **{f"plugins/storage_engine/rocksdb/{name}.h": {"<mutex>"} for name in ("commit_log", "database", "deferred_disk", "job_queue")},
