@@ -34,20 +34,17 @@ WorkerThreads::~WorkerThreads() {
     for (Queue& queue : queues_) {
         std::lock_guard lock(queue.mutex);
         queue.closed = true;
-        queue.arrived.notify_all();
+        for (std::size_t i = 0; i < queue.sleeping; ++i) queue.arrived.release();
     }
 }
 
 void WorkerThreads::run(port::WorkQueue lane, port::WorkId id, Work& work, Instant until) {
     Queue& queue = queues_[static_cast<std::size_t>(lane)];
-    bool must_wait = false;
-    {
-        std::lock_guard lock(queue.mutex);
-        queue.pieces.push_back(Piece{id, &work, until});
-        must_wait = queue.busy + queue.pieces.size() > queue.threads;
-        if (must_wait) queue.pieces.back().queued_at = steady_now();
-    }
-    queue.arrived.notify_one();
+    std::unique_lock lock(queue.mutex);
+    queue.pieces.push_back(Piece{id, &work, until});
+    const bool must_wait = queue.busy + queue.pieces.size() > queue.threads;
+    if (must_wait) queue.pieces.back().queued_at = steady_now();
+    queue.unlock_and_wake(lock);
     if (!must_wait || queue.threads >= queue.threads_most) return;
     try {
         start_thread(static_cast<std::size_t>(lane));
@@ -56,17 +53,31 @@ void WorkerThreads::run(port::WorkQueue lane, port::WorkId id, Work& work, Insta
     }
 }
 
+void WorkerThreads::Queue::unlock_and_wake(std::unique_lock<std::mutex>& lock) {
+    const bool wakes = !pieces.empty() && sleeping != 0 && !std::exchange(is_waking, true);
+    lock.unlock();
+    if (wakes) arrived.release();
+}
+
 void WorkerThreads::serve(Queue& queue) {
     for (bool was_busy = false;; was_busy = true) {
         Piece piece;
         {
             std::unique_lock lock(queue.mutex);
             if (was_busy) --queue.busy;
-            queue.arrived.wait(lock, [&] { return queue.closed || !queue.pieces.empty(); });
+            while (!queue.closed && queue.pieces.empty()) {
+                ++queue.sleeping;
+                lock.unlock();
+                queue.arrived.acquire();
+                lock.lock();
+                --queue.sleeping;
+                queue.is_waking = false;
+            }
             if (queue.closed) return;
             piece = queue.pieces.front();
             queue.pieces.pop_front();
             ++queue.busy;
+            queue.unlock_and_wake(lock);
         }
         const Instant now = steady_now();
         DiskReads::this_thread().waited = piece.queued_at == Instant{0} ? Duration{0} : now - piece.queued_at;

@@ -5,11 +5,13 @@
 // of finished items becomes non-empty, so one wake-up of the loop serves a whole batch. The node keeps ownership of the
 // Work objects. An item whose deadline has passed is reported back without being run.
 //
+// Only one thread of a queue is woken at a time, and it wakes the next if items remain. Under load, threads that return
+// from the disk take many of the items first, which saves context switches and system calls of the event loop.
+//
 // The section "Threads" of docs/internals/code.md lists the other threads of a node.
 #pragma once
 
 #include <array>
-#include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -19,6 +21,7 @@
 
 #include "host/files/disk_reads.h"
 #include "host/files/sync_times.h"
+#include "host/os/semaphore.h"
 #include "port/effects.h"
 
 namespace ashlar::host {
@@ -54,12 +57,17 @@ private:
     };
     struct Queue {
         std::mutex mutex;
-        std::condition_variable arrived;
+        Semaphore arrived;
         std::deque<Piece> pieces;
         bool closed = false;
+        bool is_waking = false;  ///< A thread has been woken, and has not looked at the queue yet.
+        std::size_t sleeping = 0;
         std::size_t busy = 0;     ///< The number of threads that are running a work item.
         std::size_t threads = 0;  ///< Only the event loop accesses this member and `threads_most`.
         std::size_t threads_most = 1;
+
+        /// Releases the lock, and wakes a thread if there is work for it and no other is about to wake.
+        void unlock_and_wake(std::unique_lock<std::mutex>& lock);
     };
     void start_thread(std::size_t lane);
     void serve(Queue& queue);

@@ -133,6 +133,25 @@ TEST(WorkerThreads, ClientsReadsDoNotQueueBehindBackgroundReads) {
     EXPECT_EQ(most, 3);
 }
 
+TEST(WorkerThreads, SleepingThreadsWakeEachOtherUntilEveryItemHasOne) {
+    constexpr int threads = 8;
+    WorkerThreads workers({threads, 1}, [] {});
+    for (int round = 0; round < 5 * threads; ++round) {
+        const int items = round % threads + 1;
+        std::atomic<int> running = 0;
+        std::atomic<int> most = 0;
+        Gate blocked;
+        Counted read(running, most, &blocked);
+        for (int i = 0; i < items; ++i) workers.run(port::WorkQueue::read, port::WorkId{}, read, port::never);
+        const Instant deadline = steady_now() + seconds(60);
+        while (running < items && steady_now() < deadline) std::this_thread::yield();
+        blocked.free_buffer();
+        for (std::vector<port::WorkDone> done; std::ssize(done) < items; std::this_thread::yield())
+            workers.take_finished(done);
+        ASSERT_EQ(most, items);
+    }
+}
+
 TEST(PageCacheMisses, FewAttemptsAreMadeWhileMostMiss) {
     PageCacheMisses misses;
     const auto attempts = [&misses](int hits_in_ten) {
