@@ -2,21 +2,25 @@
 """Compares one Ashlar node with Kvrocks while each has several times more data than memory.
 
 A cgroup limits the memory of the server, including its page cache. Ashlar fits its caches to the limit, and Kvrocks gets the same sizes.
-Neither syncs before it responds. The stores run one after another, and each serves gets and then overwrites of uniformly chosen keys as
-fast as it can. Each phase begins once compaction has finished. The exit code is 1 if a request fails or a response is wrong.
+Neither syncs before it responds. Each store serves gets and then overwrites of uniformly chosen keys as fast as it can. For the gets, the
+stores take turns of two seconds, because the speed of a virtual machine drifts, and each figure is the median of the turns. Overwrites cause
+compaction, so they run in one piece, which begins when both stores are at rest. The exit code is 1 if a request fails or a response is wrong.
 """
 
 import argparse
+import contextlib
 import json
 import shutil
+import statistics
 import subprocess
 
 from memory_limit import disk_bytes, memory_limit
-from phases import Data, Figures, common_parser, finish, load, measure, positive, progress, ratio, ratio_text, some_of
+from phases import Data, Figures, await_rest, common_parser, finish, load, measure, positive, progress, ratio, ratio_text, some_of
 from stores import Ashlar, Kvrocks, Store, harness, started
 
 STORES = ("ashlar", "kvrocks")
 WORKLOADS = {"gets": ("--workload", "c"), "overwrites": ("--mix", "update=1")}
+TURN_S = 2
 COLUMNS = {"per_second": "req/s", "cpu_us": "CPU us", "p50_us": "p50 us", "p99_us": "p99 us", "disk_read_bytes": "bytes read"}
 
 
@@ -27,27 +31,44 @@ def fitted_mib(launcher: list[str], setting: str) -> int:
     return int(json.loads(printed.stdout)["settings"]["storage_engine.lsm." + setting]["number"]) >> 20
 
 
-def measure_store(store: Store, data: Data, seconds: int, given: argparse.Namespace) -> Figures:
-    figures = {"title": store.title, **load(store, data, given.settle), "disk_bytes": disk_bytes(store.directory)}
-    for name, options in WORKLOADS.items():
-        progress(f"{store.title}: {name}")
-        figures[name] = measure(store, data, seconds, 0, "--spread", "uniform", "--connections", str(given.connections), *options)
+def start(name: str, running: contextlib.ExitStack, given: argparse.Namespace) -> Store:
+    launcher = running.enter_context(memory_limit(given.memory_mib << 20, name))
+    if name == "ashlar":
+        return running.enter_context(started(Ashlar, 1, {"sync.mode": "interval", **dict(given.set)}, "", launcher))
+    # Kvrocks keeps its indexes and filters in its block cache.
+    cache_mib = fitted_mib(launcher, "block_cache_bytes") + fitted_mib(launcher, "index_cache_bytes")
+    return running.enter_context(started(Kvrocks, launcher, cache_mib, fitted_mib(launcher, "memtable_bytes")))
+
+
+def median_of(turns: list[Figures]) -> Figures:
+    """Returns the turn of median throughput with the medians of the reported figures, and lists all turns."""
+    middle = sorted(turns, key=lambda turn: float(turn["per_second"]))[len(turns) // 2]
+    return {**middle, **{figure: statistics.median(turn[figure] for turn in turns) for figure in COLUMNS}, "turns": turns}
+
+
+def measure_stores(stores: dict[str, Store], data: Data, seconds: int, given: argparse.Namespace) -> Figures:
+    def phase(store: Store, workload: str, duration_s: int) -> Figures:
+        return measure(store, data, duration_s, 0, "--spread", "uniform", "--connections", str(given.connections), *WORKLOADS[workload])
+
+    figures = {name: {"title": store.title, **load(store, data, given.settle), "disk_bytes": disk_bytes(store.directory)}
+               for name, store in stores.items()}
+    progress("gets")
+    rounds = [{name: phase(store, "gets", min(TURN_S, seconds)) for name, store in stores.items()} for _ in range(0, seconds, TURN_S)]
+    for name, store in stores.items():
+        for each in stores.values():
+            await_rest(each, given.settle)
+        progress(f"{store.title}: overwrites")
+        figures[name].update(gets=median_of([turns[name] for turns in rounds]), overwrites=phase(store, "overwrites", seconds))
     return figures
 
 
 def run(given: argparse.Namespace, document: Figures) -> None:
     data, seconds = Data(given.keys, given.value_bytes), given.seconds or (10 if given.quick else 60)
     document.update(data._asdict(), seconds=seconds, memory_mib=given.memory_mib, stores={}, skipped=[], ratios={})
-    with memory_limit(given.memory_mib << 20) as launcher:
-        # Kvrocks keeps its indexes and filters in its block cache.
-        sizes = [fitted_mib(launcher, "block_cache_bytes") + fitted_mib(launcher, "index_cache_bytes"), fitted_mib(launcher, "memtable_bytes")]
-        for name in given.stores:
-            if name == "kvrocks" and not shutil.which("kvrocks"):
-                document["skipped"].append(name)
-                continue
-            arguments = (Kvrocks, launcher, *sizes) if name == "kvrocks" else (Ashlar, 1, {"sync.mode": "interval", **dict(given.set)}, "", launcher)
-            with started(*arguments) as store:
-                document["stores"][name] = measure_store(store, data, seconds, given)
+    document["skipped"] = [name for name in given.stores if name == "kvrocks" and not shutil.which("kvrocks")]
+    with contextlib.ExitStack() as running:
+        stores = {name: start(name, running, given) for name in given.stores if name not in document["skipped"]}
+        document["stores"] = measure_stores(stores, data, seconds, given)
     if len(document["stores"]) == len(STORES):
         ours, rival = (document["stores"][name] for name in STORES)
         document["ratios"] = {workload: {figure: ratio(ours[workload][figure], rival[workload][figure]) for figure in COLUMNS} for workload in WORKLOADS}

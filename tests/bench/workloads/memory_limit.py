@@ -9,13 +9,13 @@ from stores import InvalidRun
 
 
 @contextlib.contextmanager
-def memory_limit(limit_bytes: int) -> Iterator[list[str]]:
+def memory_limit(limit_bytes: int, name: str = "ashlar") -> Iterator[list[str]]:
     """Yields a command prefix that starts a program within the limit. The program must have ended when the context does."""
     for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines():
         _, controllers, own = line.split(":", 2)
         if controllers not in ("memory", ""):
             continue
-        group = pathlib.Path("/sys/fs/cgroup", controllers, own.lstrip("/"), f"ashlar-bench-{os.getpid()}")
+        group = pathlib.Path("/sys/fs/cgroup", controllers, own.lstrip("/"), f"ashlar-bench-{os.getpid()}-{name}")
         if not controllers and own != "/":  # In cgroup v2, a group with processes cannot have limited children.
             group = group.parent.parent / group.name
         try:
