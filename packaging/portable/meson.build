@@ -26,7 +26,8 @@ if is_portable
   foreach name, archive : archives
     differing += {name: declare_dependency(dependencies: [differing[name].partial_dependency(compile_args: true, includes: true), archive])}
   endforeach
-  differing += {'zmq': declare_dependency(dependencies: differing['zmq'], link_with: static_library('zmq-omissions', 'zmq_omissions.cc'))}
+  # The omissions are linked whole, so that they take precedence over what libzmq itself defines.
+  differing += {'zmq': declare_dependency(dependencies: differing['zmq'], link_whole: static_library('zmq-omissions', 'zmq_omissions.cc'))}
   interfaces = declare_dependency(dependencies: interfaces, link_with: static_library('newer-symbols', 'newer_symbols.cc', pic: true))
 endif
 

@@ -102,6 +102,11 @@ OMITTED(randombytes)
 OMITTED(sodium_allocarray)
 OMITTED(sodium_free)
 
+// The SHA-1 code for WebSockets, which is part of libzmq but has a licence of its own
+OMITTED(sha1_init)
+OMITTED(sha1_loop)
+OMITTED(sha1_result)
+
 // libbsd
 OMITTED(strlcpy)
 
