@@ -118,18 +118,32 @@ public:
         out.disk_reserve_bytes = tuning_.disk_reserve_bytes;
         const std::uint64_t flushes =
             writer_.memtables().frozen_bytes() * 100 / (max_frozen_memtables * tuning_.memtable_bytes);
-        const std::uint64_t compactions = database_->summary()->levels[0].files * 100 / max_level0_files;
-        out.maintenance_backlog_percent = std::min<std::uint64_t>(std::max(flushes, compactions), 100);
-        // Only the level-0 backlog slows writes down. Waiting memtables do not, because it is normal for one to be
-        // flushing.
-        out.write_slowdown_percent =
-            static_cast<std::uint32_t>(std::clamp<std::uint64_t>(compactions, 50, 100) - 50) * 2;
+        const std::uint64_t overload = std::max(unflushed_percent(), uncompacted_percent());
+        out.maintenance_backlog_percent = std::min<std::uint64_t>(std::max(flushes, overload), 100);
+        out.write_slowdown_percent = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(overload, 50, 100) - 50) * 2;
         out.damaged_files = database_->damaged_files();
         out.compacted_bytes = database_->counts().compacted_bytes;
         out.cache_misses = database_->files().block_reads();
     }
 
 private:
+    /// At 100, writes are rejected. One memtable that is flushed while the next one fills stays below 50.
+    std::uint64_t unflushed_percent() const {
+        const std::uint64_t bytes = writer_.memtables().bytes(), one = tuning_.memtable_bytes;
+        return (std::max(bytes, one) - one) * 100 / (max_frozen_memtables * one);
+    }
+
+    /// The number of level-0 files alone would hide a backlog, because RocksDB compacts that level first and lets the
+    /// next ones grow. The upper levels normally hold a ninth as much as the last one, so what exceeds a third counts
+    /// like level-0 files. It never causes a rejection, and therefore does not count in full.
+    std::uint64_t uncompacted_percent() const {
+        const auto files = database_->summary();
+        const std::uint64_t last = files->levels.back().bytes, allowed = last + last / 3;
+        const std::uint64_t surplus = std::max(files->bytes, allowed) - allowed;
+        return std::max(files->levels[0].files * 100 / max_level0_files,
+                        std::min<std::uint64_t>(surplus * 100 / (max_level0_files * tuning_.memtable_bytes), 75));
+    }
+
     Result<Sequence> write(std::span<const Write> batch, bool complete) {
         Result<Sequence> sequence = writer_.apply(batch, complete);
         is_overloaded_ = !sequence && sequence.error().code == Code::overloaded;

@@ -266,6 +266,20 @@ TEST_P(EngineCost, ADropFreesADiskThatAnImportHasFilled) {
     expect_space_back();
 }
 
+/// The slowdown is also how the capacity advice learns that the disks limit the writes.
+TEST_P(EngineCost, WritesAreSlowedDownBeforeWaitingFlushesRejectThem) {
+    ASSERT_NO_FATAL_FAILURE(start());
+    is_maintained_ = false;
+    std::uint64_t accepted = 0, slowed = 0;
+    for (; accepted < large_keys && put(spread_key(accepted, large), {}); ++accepted)
+        slowed += rig_->health().write_slowdown_percent != 0;
+    ASSERT_LT(accepted, large_keys);
+    EXPECT_GE(slowed, accepted / 5);
+    EXPECT_LE(slowed, accepted / 2);
+    ASSERT_NO_FATAL_FAILURE(idle(1));
+    EXPECT_EQ(rig_->health().write_slowdown_percent, 0u);
+}
+
 TEST_P(EngineCost, ACorruptBlockAffectsOnlyItsTableAndGoesWithIt) {
     ASSERT_NO_FATAL_FAILURE(load());
     for (const std::uint32_t victim : {medium, tiny}) {
