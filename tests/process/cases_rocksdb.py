@@ -1,8 +1,10 @@
 """Real nodes with the rocksdb storage engine. The extended check `rocksdb` runs these cases by setting ASHLAR_ROCKSDB=1."""
 
 import glob
+import json
 import os
 import shutil
+import subprocess
 import time
 import unittest
 
@@ -10,12 +12,25 @@ from cases_disk import fill_up, mount, unmount
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
 from conversion import plugins_with
-from harness import BUILD, UNHURRIED, Cli, Workspace, wait_until
+from harness import BUILD, SANITIZER, UNHURRIED, Cli, Workspace, wait_until
 from load import Load
 from monitoring import metrics
 from traffic import ALL, ONE_OWNER, TWO, level, lost, make_sure, value_of
 
 MODULE = os.environ.get("ASHLAR_ROCKSDB_MODULE", os.path.join(BUILD, "plugins", "storage_engine", "rocksdb", "storage_engine_rocksdb.so"))
+
+# While a file exists, large reads wait. That stalls a compaction, which reads ahead, and the flushes behind it.
+SLOW_COMPACTIONS = """
+#define _GNU_SOURCE
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+ssize_t pread(int file, void* into, size_t size, off_t at) {
+    while (size >= 32768 && access(getenv("SLOW_WHILE"), F_OK) == 0) usleep(10000);
+    return syscall(SYS_pread64, file, into, size, at);
+}
+ssize_t pread64(int file, void* into, size_t size, off64_t at) { return pread(file, into, size, at); }
+"""
 
 
 def load_tests(_loader, cases, _pattern):
@@ -171,6 +186,34 @@ class Purge(Case):
                 make_sure(store.remove, RemoveRequest(table="default", key=key))
         wait_until("the purge", lambda: metric(daemon, "ashlar_rocksdb_purged_entries_total") == 200)
         self.assert_has(daemon, keys[:100])
+
+
+class CapacityAdvice(Case):
+    long = True
+
+    @unittest.skipIf(shutil.which("cc") is None or SANITIZER != "none", "a library slows the disk, which needs cc and a build without sanitizers")
+    def test_a_stalled_compaction_calls_for_more_nodes_until_it_catches_up(self):
+        library, slow = self.workspace.file("slow.so"), self.workspace.file("slow", "yes")
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, self.workspace.file("slow.c", SLOW_COMPACTIONS)], check=True)
+        cluster = Cluster(self.workspace, 1, plugins__directory=self.plugins, **rocksdb(memtable_bytes="64 KiB"))
+        daemon, = cluster.daemons
+        daemon.environment.update(LD_PRELOAD=library, SLOW_WHILE=slow)
+        cluster.start()
+
+        def needs_nodes_for_compaction():
+            done = Cli(daemon)("cluster", "advice", "--json", "--scale-up-after", "5s", "--machine-time", "0s")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return any(one["state"] == "short" and one["resource"] == "compaction" and one["wanted"] > 1 for one in json.loads(done.stdout)["advice"])
+
+        def write_and_ask(store):
+            items = [PutItem(key=os.urandom(8), value=os.urandom(8000), overwrite=True) for _ in range(5)]
+            store.multi_put(MultiPutRequest(table="default", items=items))  # Rejected items do not matter.
+            return needs_nodes_for_compaction()
+
+        with cluster.store(0) as store:
+            wait_until("the advice to add a node", lambda: write_and_ask(store))
+        os.remove(slow)
+        wait_until("the advice to be withdrawn", lambda: not needs_nodes_for_compaction())
 
 
 class FullDisk(Case):
