@@ -150,8 +150,10 @@ void Node::Components::publish_load() {
     const std::size_t waiting =
         (coordinator.waiting() + replica_server.waiting()) * 1000 / parts.limits.requests_in_flight;
     self.load_milli = std::max(static_cast<std::uint32_t>(waiting), coordinator.timings().load_milli());
-    self.hints = std::max<std::uint64_t>(hints.entries(), may_leave_hints() ? 1 : 0);
-    self.kept = kept_hints();
+    // Replicas refuse the hints of a former member, so nobody must wait for their delivery.
+    const bool can_deliver = changes.state().agreed.member(self.node) != nullptr;
+    self.hints = can_deliver ? std::max<std::uint64_t>(hints.entries(), may_leave_hints() ? 1 : 0) : 0;
+    self.kept = can_deliver ? kept_hints() : std::vector<wire::KeptHints>();
     self.counters = dots.leased();
     self.convergence_age = anti_entropy.oldest();
     const std::uint32_t missing_milli = missing.missing_milli();

@@ -176,6 +176,30 @@ TEST_F(LostMembers, AForceRemovedNodeKeepsItsDataWhereasADecommissionedOneDropsI
     EXPECT_FALSE(cluster_->at(1).node->facts().has_handed_over);
 }
 
+TEST_F(LostMembers, AFormerMemberKeepsItsHintsButDoesNotReportThemAsPending) {
+    build(4);
+    const auto reported_hints = [this] { return cluster_->at(4).node->facts().standings.back().entry->hints; };
+    cluster_->lose({3});
+    for (int key = 0; key < 100; ++key) ASSERT_TRUE(cluster_->put(1, kit::text("key ", key), "value").ok());
+    cluster_->run(seconds(20));
+    ASSERT_NE(reported_hints(), 0u);
+
+    // No time passes between these steps, so the hints cannot be delivered.
+    cluster_->isolate(3, false);
+    cluster_->tell(3, PeerState::alive);
+    cluster_->lose({4});
+    cluster_->run(seconds(20));
+    ASSERT_NE(reported_hints(), 0u);
+    begin(give_up("node 4"));
+    finish_rebalancing();
+    cluster_->bring_back(4);
+    cluster_->run(seconds(60));
+    ASSERT_EQ(cluster_->at(4).node->ring().members.size(), 3u) << "the node has learned of its removal";
+
+    EXPECT_EQ(reported_hints(), 0u);
+    EXPECT_NE(cluster_->at(4).node->facts().hints[NodeId{3}].entries, 0u);
+}
+
 TEST_F(LostMembers, ForceRemovingOneOfTwoNodesRequiresAllowNoMajority) {
     build(2);
     ASSERT_TRUE(cluster_->put(1, "key", "value").ok());
