@@ -316,8 +316,10 @@ private:
         const bool any_waits = std::ranges::any_of(group_.nodes, [](const CapacityNode& node) {
             return node.load_milli >= waits_long_milli && node.busy_milli != 0 && node.busy_milli < calm_milli;
         });
+        if (!any_waits) return false;
         // Disks that have only just become busy are not yet above their target on average, but more nodes will help.
-        if (!any_waits || history_.last(Duration{0}, Duration{0}).back().median_disk_milli >= calm_milli) return false;
+        const CapacitySample latest = history_.last(Duration{0}, Duration{0}).back();
+        if (latest.median_disk_milli >= calm_milli || latest.slowed_milli >= calm_milli * have_) return false;
         // The node that reports long waits may be waiting for another replica, so ask the slow log for the cause.
         const std::string cause = group_.slow_cause ? group_.slow_cause() : "";
         return conclude(State::slow,

@@ -146,6 +146,30 @@ class WriteSlowdown(WithWorkspace):
         self.wait_healthy(first)
         behind.wait_told("writes are no longer delayed")
 
+    def test_a_backlog_calls_for_more_nodes_only_while_somebody_writes(self):
+        cluster = Cluster(self.workspace, 1, storage_engine__lsm__memtable_bytes="64KiB", storage_engine__lsm__frozen_max=40)
+        daemon, = cluster.daemons
+        daemon.environment.update(hanging_disk(self.workspace, HUNG_FLUSHES))
+        cluster.start()
+        self.workspace.file("hang", "")
+
+        def is_slowed():
+            return metrics(daemon)["ashlar_lsm_write_slowdown_percent", ""] > 0
+
+        def blames_compaction():
+            advice, = Cli(daemon).json("cluster", "advice", "--scale-up-after", "5s", "--machine-time", "0s")[1]["advice"]
+            return (advice["state"], advice["resource"]) == ("short", "compaction")
+
+        with cluster.store(0) as store:
+            def put(size):
+                return store.put(PutRequest(table="default", key=os.urandom(8), value=os.urandom(size), overwrite=True))
+
+            wait_until("the slowdown", lambda: [put(8000) for _ in range(20)] and is_slowed())
+            wait_until("the advice to add a node", lambda: [put(1) for _ in range(3)] and blames_compaction())
+        wait_until("the advice to be withdrawn", lambda: not blames_compaction())
+        self.assertTrue(is_slowed())
+        os.remove(self.workspace.file("hang"))
+
 
 class StatusWarnings(WithWorkspace):
     def test_an_audit_pipe_that_nobody_reads_causes_a_status_warning(self):

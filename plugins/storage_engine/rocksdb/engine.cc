@@ -139,7 +139,8 @@ private:
     std::uint64_t uncompacted_percent() const {
         const auto files = database_->summary();
         const std::uint64_t last = files->levels.back().bytes, allowed = last + last / 3;
-        const std::uint64_t surplus = std::max(files->bytes, allowed) - allowed;
+        // Slower writes would not help a compaction that fails on a damaged file.
+        const std::uint64_t surplus = database_->damaged_files() == 0 ? std::max(files->bytes, allowed) - allowed : 0;
         return std::max(files->levels[0].files * 100 / max_level0_files,
                         std::min<std::uint64_t>(surplus * 100 / (max_level0_files * tuning_.memtable_bytes), 75));
     }

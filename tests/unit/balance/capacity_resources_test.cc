@@ -216,6 +216,15 @@ TEST(ScalingRules, SlowRequestsOnDisksThatHaveJustBecomeBusyAreNoReasonAgainstMo
     EXPECT_NE(east.advice().state, AdviceState::slow) << east.advice().sentence;
 }
 
+TEST(ScalingRules, WritesThatHaveJustBeenSlowedDownAreNoReasonAgainstMoreNodes) {
+    AdvisedGroup east = idle_nodes(3);
+    east.pass(hours(1));
+    east.at(1).load_milli = 900;
+    east.resources.slowdown_percent = 20;
+    east.pass(seconds(5));
+    EXPECT_NE(east.advice().state, AdviceState::slow) << east.advice().sentence;
+}
+
 TEST(ScalingRules, UnevenRacksAreFilledBeforeAnotherRoundIsAdded) {
     AdvisedGroup east(5, gigabyte);
     for (std::size_t i = 0; i < 5; ++i) east.group.nodes[i].rack = "r" + std::to_string(i / 2);
