@@ -44,6 +44,20 @@ def source_of(library: Library, target: Target) -> Source:
     return Source(name, version.strip("()"))
 
 
+def outdated(target: Target) -> list[str]:
+    """Returns the Debian packages of the libraries for which apt offers a newer version than the target has."""
+    query = ["apt-cache", "show", "--no-all-versions", *(library.package for library in libraries())]
+    records = subprocess.run(query, capture_output=True, text=True, check=True).stdout.split("\n\n")
+    found = []
+    for library in libraries():
+        record = next(one for one in records if f"Package: {library.package}" in one.splitlines())
+        # A record gives the version of its source only if that differs from its own.
+        offered = re.findall(r"(?m)^Source: \S+ \((.+)\)", record) + re.findall(r"(?m)^Version: (.+)", record)
+        if subprocess.run(["dpkg", "--compare-versions", source_of(library, target).version, "ge", offered[0]], check=False).returncode != 0:
+            found.append(library.package)
+    return found
+
+
 def write_licences(part: str, target: Target, directory: pathlib.Path) -> None:
     """Writes the copyright file of each library, the licences that those files refer to, and a table of all libraries."""
     directory.mkdir(parents=True)

@@ -18,6 +18,10 @@ import sbom
 import trial
 from commands import ROOT, Failed, run
 
+sys.path.insert(0, str(ROOT / "packaging/portable"))
+import bundled
+from target import Target
+
 
 def find_helm() -> str | None:
     return shutil.which("helm") or shutil.which("helm", path=ROOT / "build-helm/bin")
@@ -28,6 +32,15 @@ def check_tools() -> None:
     missing = [name for name in ("npm", "mvn", "javadoc", "go") if not shutil.which(name)] + ([] if find_helm() else ["helm"])
     if missing:
         raise Failed(f"these programs are missing: {', '.join(missing)}. Install them, or run tools/setup --packages-only languages npm helm")
+
+
+def check_libraries(with_arm64: bool) -> None:
+    """Fails if the packages would contain a library for which Debian has an update, because users cannot update it themselves."""
+    if old := " ".join(bundled.outdated(Target(is_portable=True, triplet="", sysroot="/"))):
+        raise Failed(f"Debian has updated libraries that the packages contain. Run apt-get install {old}, and delete build-release/")
+    sysroot = ROOT / "build-arm64-sysroot"
+    if with_arm64 and sysroot.exists() and (old := ", ".join(bundled.outdated(Target(is_portable=True, triplet="", sysroot=str(sysroot))))):
+        raise Failed(f"Debian has updated {old} for arm64. Delete build-arm64-sysroot/ and build-arm64/")
 
 
 def collect_packages(packages: pathlib.Path, out: pathlib.Path) -> None:
@@ -50,10 +63,12 @@ def prepare(given: argparse.Namespace, out: pathlib.Path, work: pathlib.Path) ->
     options = ["--no-packages"] * given.no_packages
     run("tools/setup", *options, "--packages-only", "package", "languages", "npm", "helm", is_shown=True)
     check_tools()
+    with_arm64 = not given.no_arm64 and platform.machine() != "aarch64"
+    check_libraries(with_arm64)
     builds = [ROOT / "build-release"]
     run("tools/package", *options, *["--no-layout"] * given.no_layout, is_shown=True)
     collect_packages(ROOT / "build-packages", out)
-    if not given.no_arm64 and platform.machine() != "aarch64":
+    if with_arm64:
         builds.append(ROOT / "build-arm64")
         run("tools/package", *options, "--arm64", is_shown=True)
         collect_packages(ROOT / "build-packages/arm64", out)
