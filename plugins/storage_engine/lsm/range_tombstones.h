@@ -51,7 +51,8 @@ public:
     /// Whether `wanted` returns true for a range tombstone that concerns the table.
     bool any_of(TableId table, const auto& wanted) const {
         for (const TableId id : {TableId{}, table})
-            if (std::ranges::any_of(std::ranges::equal_range(all_, id, {}, &RangeTombstone::table), wanted))
+            if (std::any_of(std::ranges::lower_bound(all_, id, {}, &RangeTombstone::table),
+                            std::ranges::upper_bound(all_, id, {}, &RangeTombstone::table), wanted))
                 return true;
         return false;
     }

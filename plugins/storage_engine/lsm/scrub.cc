@@ -24,7 +24,8 @@ public:
         for (const auto& level : version_->levels) tables_.insert(tables_.end(), level.begin(), level.end());
         // A node that is restarted before each scrub ends must not always read the same files.
         if (!tables_.empty())
-            std::ranges::rotate(tables_, tables_.begin() + static_cast<std::ptrdiff_t>(start % tables_.size()));
+            std::rotate(tables_.begin(), tables_.begin() + static_cast<std::ptrdiff_t>(start % tables_.size()),
+                        tables_.end());
     }
 
     void run() noexcept override {
