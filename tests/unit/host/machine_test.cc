@@ -117,7 +117,8 @@ TEST(LogWriter, DropsAndCountsLinesInsteadOfBlockingWhenTheReaderStalls) {
     for (std::size_t i = 0; i < written; ++i) lines.write(line);  // This must not block.
     const auto lost = static_cast<std::size_t>(meter->counter("log_lines_lost").value.load());
     EXPECT_GT(lost, written / 3);
-    const std::string said = pipe.read_until("lost ") + pipe.read_until("\n");
+    std::string said = pipe.read_until("lost ");
+    if (!said.ends_with('\n')) said += pipe.read_until("\n");
     EXPECT_NE(said.find(kit::text("lost ", lost, "\n")), std::string::npos) << said.substr(said.size() - 200);
     EXPECT_EQ(lines_in(said), written - lost + 1) << "each line is there or counted";
     ASSERT_TRUE(lines.drain(seconds(60)));
