@@ -4,15 +4,15 @@ import glob
 import json
 import os
 import shutil
-import subprocess
 import time
 import unittest
 
 from cases_disk import fill_up, mount, unmount
+from cases_evidence import hanging_disk
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
 from conversion import plugins_with
-from harness import BUILD, SANITIZER, UNHURRIED, Cli, Workspace, wait_until
+from harness import BUILD, UNHURRIED, Cli, Workspace, wait_until
 from load import Load
 from monitoring import metrics
 from traffic import ALL, ONE_OWNER, TWO, level, lost, make_sure, value_of
@@ -26,7 +26,7 @@ SLOW_COMPACTIONS = """
 #include <sys/syscall.h>
 #include <unistd.h>
 ssize_t pread(int file, void* into, size_t size, off_t at) {
-    while (size >= 32768 && access(getenv("SLOW_WHILE"), F_OK) == 0) usleep(10000);
+    while (size >= 32768 && access(getenv("HANG_WHILE"), F_OK) == 0) usleep(10000);
     return syscall(SYS_pread64, file, into, size, at);
 }
 ssize_t pread64(int file, void* into, size_t size, off64_t at) { return pread(file, into, size, at); }
@@ -191,13 +191,11 @@ class Purge(Case):
 class CapacityAdvice(Case):
     long = True
 
-    @unittest.skipIf(shutil.which("cc") is None or SANITIZER != "none", "a library slows the disk, which needs cc and a build without sanitizers")
     def test_a_stalled_compaction_calls_for_more_nodes_until_it_catches_up(self):
-        library, slow = self.workspace.file("slow.so"), self.workspace.file("slow", "yes")
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, self.workspace.file("slow.c", SLOW_COMPACTIONS)], check=True)
+        slow = self.workspace.file("hang", "yes")
         cluster = Cluster(self.workspace, 1, plugins__directory=self.plugins, **rocksdb(memtable_bytes="64 KiB"))
         daemon, = cluster.daemons
-        daemon.environment.update(LD_PRELOAD=library, SLOW_WHILE=slow)
+        daemon.environment.update(hanging_disk(self.workspace, SLOW_COMPACTIONS))
         cluster.start()
 
         def needs_nodes_for_compaction():
