@@ -173,16 +173,12 @@ Result<void> RunningNode::run() {
     if (auto started = host_.start(start); !started) return started;
     modules_.emplace(*host_.node());
     tokens_.emplace(host_.node()->guard(), meter_);
-    loop_.on_busy([this, applied = Sequence{0}](port::BusyMeasured& busy) mutable {
+    loop_.on_busy([this](port::BusyMeasured& busy) {
         busy.clients = start_.http.client_times(loop_.now().steady);
         EngineHealth health;
-        const StorageEngine& engine = host_.node()->storage().engine;
-        engine.health(health);
+        host_.node()->storage().engine.health(health);
         busy.resources.backlog_percent = health.maintenance_backlog_percent.value_or(0);
-        // A slowdown limits nothing while nobody writes. At 100%, writes may be rejected before they are applied.
-        const bool has_writes = std::exchange(applied, engine.applied()) != engine.applied();
-        if (has_writes || health.write_slowdown_percent >= 100)
-            busy.resources.slowdown_percent = health.write_slowdown_percent;
+        busy.resources.slowdown_percent = health.write_slowdown_percent;
         busy.resources.memory_milli = health.memory_used_milli;
     });
     watch_for_alarms();

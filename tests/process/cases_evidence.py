@@ -166,8 +166,21 @@ class WriteSlowdown(WithWorkspace):
 
             wait_until("the slowdown", lambda: [put(8000) for _ in range(20)] and is_slowed())
             wait_until("the advice to add a node", lambda: [put(1) for _ in range(3)] and blames_compaction())
-        wait_until("the advice to be withdrawn", lambda: not blames_compaction())
-        self.assertTrue(is_slowed())
+            wait_until("the advice to be withdrawn", lambda: not blames_compaction())
+            self.assertTrue(is_slowed())
+
+            def is_rejected():
+                store.multi_put(MultiPutRequest(table="default", items=[PutItem(key=os.urandom(8), value=os.urandom(8000)) for _ in range(8)]))
+                try:
+                    put(1)
+                except StoreError as error:
+                    return error.error_code == constants.ERROR_OVERLOADED
+                return False
+
+            wait_until("a rejected write", is_rejected)
+            wait_until("the advice to add a node for rejected writes", lambda: is_rejected() and blames_compaction())
+        wait_until("the advice to be withdrawn with a full backlog", lambda: not blames_compaction())
+        self.assertEqual(metrics(daemon)["ashlar_lsm_write_slowdown_percent", ""], 100)
         os.remove(self.workspace.file("hang"))
 
 

@@ -183,6 +183,8 @@ void Node::Components::publish_utilisation(Instant now, const port::BusyMeasured
     self.requests = static_cast<std::uint32_t>((served - std::exchange(served_before, served)) * 1'000'000 /
                                                static_cast<std::uint64_t>(std::max<std::int64_t>(passed.us, 1)));
     self.resources = busy.resources;
+    // A slowdown limits nothing while nobody writes.
+    if (!commits.take_has_held_back()) self.resources.slowdown_percent = 0;
     if (busy.clients != nullptr) self.clients = *busy.clients;
 }
 

@@ -15,6 +15,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "ashlar/storage_engine.h"
@@ -52,6 +53,10 @@ public:
     void wait(Listener& whom, base::SlotId name, Sequence until);
     /// Whether a write has to wait() even if its sync mode does not ask for that.
     bool delays_writes() const { return write_delay_.us != 0; }
+    /// Records that the engine has rejected a request's write as overloaded.
+    void note_rejection() { has_held_back_ = true; }
+    /// Returns whether a request's write has been delayed or rejected since the previous call.
+    bool take_has_held_back() { return std::exchange(has_held_back_, false); }
     /// The latest pause. While waiters are being called, it is the one that preceded their sync.
     const WritePause& pause() const { return pause_; }
     Sequence synced() const { return synced_; }
@@ -101,6 +106,7 @@ private:
     Duration write_delay_{0};  ///< The pause between syncs that slows writes down.
     Instant delay_update_at_{0};
     WritePause pause_;
+    bool has_held_back_ = false;
 };
 
 }  // namespace ashlar::tables
