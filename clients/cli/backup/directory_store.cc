@@ -9,6 +9,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "host/files/gradual_deletion.h"
 #include "output/byte_text.h"
 #include "output/output_file.h"
 
@@ -90,8 +91,12 @@ Result<Done> DirectoryStore::read(const std::string& name, const ChunkHandler& o
 }
 
 Result<Done> DirectoryStore::remove(const std::string& name) {
-    if (::unlink((path_ + "/" + name).c_str()) == 0 || errno == ENOENT) return Done{};
-    return trouble("remove", path_ + "/" + name, errno);
+    // A node may have its data on the same disk.
+    host::GradualDeletion deletion(host::is_mounted_with_discard(path_) ? 1 : 0);
+    const std::string path = path_ + "/" + name;
+    if (!deletion.remove(AT_FDCWD, path.c_str()) && errno != ENOENT) return trouble("remove", path, errno);
+    deletion.wait();
+    return Done{};
 }
 
 Result<Done> DirectoryStore::check_room(std::uint64_t bytes) {

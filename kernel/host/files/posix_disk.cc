@@ -19,13 +19,16 @@ namespace {
 /// Each sync of the commit log asks how much is free. Of so much, what is written in a second matters to nobody.
 constexpr std::uint64_t ample = std::uint64_t{16} << 30;
 
+constexpr std::size_t deleted_files_max = 128;
+
 }  // namespace
 
 Result<std::unique_ptr<PosixDisk>> PosixDisk::on(const std::string& directory, std::size_t open_most) {
     FileDescriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!opened.is_open()) return disk_error("open directory", directory, errno);
     auto place = std::make_shared<const OpenDirectory>(std::move(opened), directory);
-    return std::unique_ptr<PosixDisk>(new PosixDisk(std::move(place), open_most));
+    const std::size_t deleted = is_mounted_with_discard(directory) ? std::min(open_most / 16, deleted_files_max) : 0;
+    return std::unique_ptr<PosixDisk>(new PosixDisk(std::move(place), open_most - deleted, deleted));
 }
 
 Error PosixDisk::refused(const char* act, const std::string& path, int error_number) const {
@@ -102,7 +105,7 @@ Result<void> PosixDisk::make_directory(const std::string& path) noexcept {
 Result<void> PosixDisk::remove(const std::string& path) noexcept {
     if (auto fine = check(path, false); !fine) return fine;
     files_->keep(path);
-    if (::unlinkat(directory(), path.c_str(), 0) == 0) return {};
+    if (deletion_.remove(directory(), path.c_str())) return {};
     if (errno == EISDIR && ::unlinkat(directory(), path.c_str(), AT_REMOVEDIR) == 0) return {};
     return refused("remove", path, errno);
 }

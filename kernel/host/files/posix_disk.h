@@ -12,6 +12,7 @@
 
 #include "ashlar/disk.h"
 #include "ashlar/host.h"
+#include "host/files/gradual_deletion.h"
 #include "host/files/open_directory.h"
 #include "host/files/open_files.h"
 
@@ -19,7 +20,7 @@ namespace ashlar::host {
 
 class PosixDisk final : public Disk {
 public:
-    /// Opens an existing directory. At most `open_most` of its files are kept open for readers.
+    /// Opens an existing directory. At most `open_most` of its files are kept open for readers or for deletion.
     static Result<std::unique_ptr<PosixDisk>> on(const std::string& directory, std::size_t open_most = 4096);
 
     Result<std::unique_ptr<AppendFile>> create(const std::string& path) noexcept override;
@@ -42,8 +43,8 @@ public:
     }
 
 private:
-    PosixDisk(std::shared_ptr<const OpenDirectory> place, std::size_t open_most)
-        : place_(std::move(place)), files_(std::make_shared<OpenFiles>(place_, open_most)) {}
+    PosixDisk(std::shared_ptr<const OpenDirectory> place, std::size_t read_files, std::size_t deleted_files)
+        : place_(std::move(place)), files_(std::make_shared<OpenFiles>(place_, read_files)), deletion_(deleted_files) {}
     int directory() const { return place_->directory.get(); }
     FileDescriptor open_at(const char* path, int flags) const;
     Error refused(const char* act, const std::string& path, int error_number) const;
@@ -51,6 +52,7 @@ private:
 
     std::shared_ptr<const OpenDirectory> place_;
     std::shared_ptr<OpenFiles> files_;
+    GradualDeletion deletion_;
     Meter::Counter* size_ = nullptr;
     Meter::Counter* direct_reads_ = nullptr;
     std::atomic<std::uint64_t> ample_bytes_{0};  ///< The cached result of free_bytes(), or 0 if space is low.
