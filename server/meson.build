@@ -12,8 +12,8 @@ token_entry = declare_dependency(link_with: token_entry_library, dependencies: o
 
 # The modules that attach to a node. They are as deterministic as the core, and the simulator runs them too.
 operator_modules_library = static_library('ashlar-operator-modules',
-  'backup/checkpoint_works.cc', 'backup/checkpoints.cc', 'backup/entry_file.cc', 'backup/merged_replicas.cc', 'inspect/admin_jobs.cc',
-  'inspect/key_explain.cc', 'inspect/key_lookup.cc', 'inspect/stop_check.cc', 'inspect/stop_risks.cc',
+  'backup/checkpoint_works.cc', 'backup/checkpoints.cc', 'backup/entry_file.cc', 'backup/merged_replicas.cc', 'backup/piece_reads.cc',
+  'inspect/admin_jobs.cc', 'inspect/key_explain.cc', 'inspect/key_lookup.cc', 'inspect/stop_check.cc', 'inspect/stop_risks.cc',
   'mirrors/lag_watch.cc', 'mirrors/record_writes.cc',
   'modules/operator_modules.cc', 'planning/capacity_advice.cc', 'planning/capacity_history.cc', 'planning/capacity_need.cc',
   'planning/capacity_sample.cc',

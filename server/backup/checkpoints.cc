@@ -193,19 +193,8 @@ void Checkpoints::read(const port::Turn& turn, const port::AdminRequest& request
             fail(Code::invalid_request,
                  kit::text("cannot read ", call.bytes, " bytes at offset ", call.offset, ": ", file->name, " has ",
                            file->bytes, " bytes, and a read must be 1 to ", piece_most, " bytes long")));
-    if (reads_ >= reads_most)
-        return port::refuse(
-            turn, request.ticket,
-            fail(Code::overloaded, kit::text(reads_, " checkpoint reads are already queued: try again")));
-    ++reads_;
-    auto piece = std::make_shared<Bytes>();
-    works_.start(turn, port::WorkQueue::background_read, request.deadline,
-                 read_piece(*disk_, one->directory + "/" + file->name, call.offset, call.bytes, piece),
-                 [this, piece, ticket = request.ticket](const port::Turn& later, const Result<void>& done) {
-                     --reads_;
-                     if (!done) return port::refuse(later, ticket, done.error());
-                     later.effects.answer(ticket, CheckpointPiece{*piece});
-                 });
+    const auto bytes = static_cast<std::uint32_t>(std::min<std::uint64_t>(call.bytes, file->bytes - call.offset));
+    reads_.add(turn, request, {one->directory + "/" + file->name, call.offset, bytes});
 }
 
 /// The removal runs after any work that is still creating the checkpoint, because the maintenance queue runs in order.
@@ -223,6 +212,7 @@ void Checkpoints::remove(const port::Turn& turn, std::uint64_t number) {
 
 void Checkpoints::pump(const port::Turn& turn) {
     if (disk_ == nullptr || *stopping_) return;
+    reads_.pump(turn);
     // A free space of 0 means that the engine does not report it, not that the disk is full.
     full_ = self_.disk == wire::DiskRoom::none || (self_.disk_free_bytes != 0 && self_.disk_free_bytes < room_bytes_);
     if (!std::exchange(cleaned_, true)) {
@@ -250,9 +240,14 @@ void Checkpoints::pump(const port::Turn& turn) {
     }
 }
 
+void Checkpoints::close(const port::Turn& turn) {
+    *stopping_ = true;
+    reads_.close(turn);
+}
+
 Instant Checkpoints::due() const {
-    Instant out = port::never;
-    if (*stopping_) return out;
+    if (*stopping_) return port::never;
+    Instant out = reads_.due();
     for (const auto& [number, one] : all_) out = std::min(out, one.until);
     return out;
 }

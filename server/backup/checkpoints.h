@@ -21,6 +21,7 @@
 #include "ashlar/storage_engine.h"
 #include "node/interfaces.h"
 #include "server/backup/checkpoint_works.h"
+#include "server/backup/piece_reads.h"
 
 namespace ashlar::server {
 
@@ -33,7 +34,6 @@ public:
     static constexpr Duration abandoned_after = seconds(10);
     static constexpr std::size_t files_per_reply = 1000;
     static constexpr std::uint32_t piece_most = 1024 * 1024;
-    static constexpr std::size_t reads_most = 16;
 
     Checkpoints(const node::Environment& environment, const node::Metadata& metadata, const node::Peers& peers,
                 const node::Storage& storage)
@@ -41,6 +41,7 @@ public:
           engine_name_(storage.engine_name),
           disk_(storage.disk),
           works_(environment.works),
+          reads_(storage.disk, environment.works, environment.pace),
           catalogue_(metadata.catalogue),
           guard_(metadata.guard),
           self_(peers.members.self()),
@@ -55,7 +56,7 @@ public:
     void pump(const port::Turn& turn) override;
     Instant due() const override;
     /// Stops starting new work. Remaining checkpoints are removed at the next start.
-    void close(const port::Turn&) override { *stopping_ = true; }
+    void close(const port::Turn& turn) override;
 
 private:
     struct One {
@@ -89,6 +90,7 @@ private:
     std::string engine_name_;
     Disk* disk_;  ///< Null if the node has no data files, and so no checkpoints.
     port::Works& works_;
+    PieceReads reads_;
     const tables::Catalogue& catalogue_;
     access::Guard& guard_;
     const wire::RosterEntry& self_;
@@ -97,7 +99,6 @@ private:
     Meter::Counter& last_backup_;
     std::map<std::uint64_t, One> all_;
     std::uint64_t last_ = 0;
-    std::size_t reads_ = 0;
     bool cleaned_ = false;  ///< Whether the removal of an earlier process's checkpoints has been started.
     bool full_ = false;
     std::shared_ptr<std::atomic<bool>> stopping_ = std::make_shared<std::atomic<bool>>(false);

@@ -15,7 +15,7 @@ using Cause = wire::WaitCause;
 
 std::string with_commas(std::uint64_t number) {
     std::string out = kit::text(number);
-    for (std::size_t at = out.size(); at > 3; at -= 3) out.insert(at - 3, ",");
+    for (std::size_t at = out.size(); at > 3; at -= 3) out.insert(at - 3, 1, ',');
     return out;
 }
 

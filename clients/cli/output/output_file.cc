@@ -149,6 +149,8 @@ Result<Done> OutputFile::write(std::string_view bytes) {
 Result<Done> OutputFile::flush() {
     if (write_all(descriptor_, buffer_) != 0) return trouble();
     buffer_.clear();
+    // Syncing a large file all at once would stall a node on the same disk. Errors are left for sync() to report.
+    if (!beside_.empty()) static_cast<void>(::sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE));
     return Done{};
 }
 

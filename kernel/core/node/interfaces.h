@@ -18,6 +18,7 @@
 #include "access/guard.h"
 #include "ashlar/disk.h"
 #include "ashlar/partitioner.h"
+#include "base/background_pace.h"
 #include "ledger/changes.h"
 #include "member/members.h"
 #include "node/module.h"
@@ -37,6 +38,8 @@ struct Environment {
     port::Works& works;
     const WallTime& wall;  ///< The wall-clock time of the current step.
     std::uint64_t run_id;  ///< A random number drawn at this start.
+    /// Says how far background work must slow down for clients.
+    base::BackgroundPace& pace;
 };
 
 struct Metadata {

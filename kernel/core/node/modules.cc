@@ -29,7 +29,7 @@ std::string Node::Components::problem_of_modules() const {
 
 Environment Node::environment() {
     Components& c = *components_;
-    return {c.parts.limits, *c.parts.log, *c.parts.meter, c.works, c.wall, c.run_id};
+    return {c.parts.limits, *c.parts.log, *c.parts.meter, c.works, c.wall, c.run_id, c.coordinator.background_pace()};
 }
 
 Metadata Node::metadata() {

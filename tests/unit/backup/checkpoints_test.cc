@@ -140,5 +140,58 @@ TEST_F(CheckpointsTest, CheckpointsAreLimitedInNumberAndRemovedByARestart) {
     EXPECT_EQ(directories(), 0u);
 }
 
+class PacedReadsTest : public CheckpointsTest {
+protected:
+    PacedReadsTest()
+        : number_(made()), file_(std::ranges::max(ask(number_).files, {}, &server::CheckpointFile::bytes)) {}
+
+    void overload() {
+        node_.pass(milliseconds(200));
+        node_.node->environment().pace.pump(node_.now.steady, 0, 1000);
+    }
+    port::Ticket request_piece() {
+        const port::Ticket ticket =
+            node_.ask({server::ReadCheckpoint{number_, file_.name, 0, 1 << 20}, node_.now.steady + seconds(10)});
+        node_.settle();
+        return ticket;
+    }
+    void wake_after(Duration time) {
+        node_.pass(time);
+        node_.step(port::Woken{});
+        node_.settle();
+    }
+
+    std::uint64_t number_;
+    server::CheckpointFile file_;
+};
+
+TEST_F(PacedReadsTest, AReadWaitsOnlyUnderPressureAndKeepsTheMinimumRate) {
+    EXPECT_TRUE(node_.take(request_piece()));
+    overload();
+    const port::Ticket ticket = request_piece();
+    EXPECT_FALSE(node_.take(ticket));
+    wake_after(Duration{static_cast<std::int64_t>(file_.bytes * 1'000'000 / server::PieceReads::bytes_per_second_min)});
+    const auto answer = node_.take(ticket);
+    ASSERT_TRUE(answer && answer->piece);
+    EXPECT_EQ(answer->piece->size(), file_.bytes);
+}
+
+TEST_F(PacedReadsTest, TheQueueIsBoundedAndEveryReadInItIsAnswered) {
+    overload();
+    std::vector<port::Ticket> tickets(server::PieceReads::waiting_max);
+    for (port::Ticket& ticket : tickets) ticket = request_piece();
+    EXPECT_EQ(node_.take(request_piece()).value().failure.value().error.code, Code::overloaded);
+    wake_after(milliseconds(50));
+    for (const port::Ticket ticket : tickets) EXPECT_TRUE(node_.take(ticket).value().ok());
+}
+
+TEST_F(PacedReadsTest, AStopRefusesTheWaitingReads) {
+    overload();
+    const port::Ticket ticket = request_piece();
+    node_.step(port::StopAsked{});
+    node_.settle();
+    EXPECT_EQ(node_.take(ticket).value().failure.value().error.code, Code::closed);
+}
+
 }  // namespace
 }  // namespace ashlar::test
