@@ -239,6 +239,28 @@ class Retention(Places):
         self.assertNotIn(newest + ".backup", os.listdir(self.place))
         self.ok("backup", "verify", "--from", self.place)
 
+    def test_an_interrupted_prune_leaves_no_file_to_share_and_the_next_one_frees_the_space(self):
+        self.ok("backup", "create", "--to", self.place)
+        time.sleep(1.1)
+        self.ok("backup", "create", "--to", self.place)
+        for number in range(2):
+            with open("%s/0000-%d.data" % (self.place, number), "wb") as file:
+                file.truncate(256 << 20)
+
+        def left():
+            return [name for name in os.listdir(self.place) if name.startswith("0000-")]
+
+        prune = ["backup", "prune", "--from", self.place, "--keep-last", "1"]
+        with subprocess.Popen([ASHLAR, *prune, "--endpoints", self.daemon.endpoint, "--admin", self.daemon.admin_endpoint], stdout=subprocess.DEVNULL) as first:
+            # The thread `delete` exists only if the file system is mounted with discard.
+            wait_until("the deletion", lambda: first.poll() is not None or b"delete\n" in subprocess.run(
+                "cat /proc/%d/task/*/comm" % first.pid, shell=True, capture_output=True).stdout)
+            first.kill()
+        self.assertEqual([name for name in left() if name.endswith(".data")], [])
+        self.assertEqual(self.json(*prune)["deleted"], [])
+        self.assertEqual(left(), [])
+        self.ok("backup", "verify", "--from", self.place)
+
     def test_killed_backups_do_not_block_the_next_backup(self):
         for number in range(4):
             # Kill the backup once its first upload begins, because it must have created a checkpoint on the node by then. Waiting for the

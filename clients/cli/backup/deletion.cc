@@ -120,9 +120,10 @@ Result<std::int64_t> delete_backups(Store& store, const Contents& contents, cons
     std::int64_t count = 0;
     for (const auto& [name, bytes] : contents.names) {
         if (!is_data(name) || others.need(name)) continue;
-        if (auto removed = store.remove(name); !removed) return removed.failure();
+        if (auto removed = store.remove_data(name); !removed) return removed.failure();
         ++count;
     }
+    if (auto freed = store.free_space(); !freed) return freed.failure();
     return count;
 }
 

@@ -17,6 +17,8 @@ namespace ashlar::cli::backup {
 namespace {
 
 constexpr std::size_t file_piece_bytes = 1024 * 1024;
+/// Earlier releases take such a file for the remains of a killed copy, and so delete it too.
+constexpr std::string_view unused_suffix = ".data.unused";
 
 Failure trouble(const std::string& act, const std::string& path, int error) {
     std::string advice;
@@ -91,11 +93,31 @@ Result<Done> DirectoryStore::read(const std::string& name, const ChunkHandler& o
 }
 
 Result<Done> DirectoryStore::remove(const std::string& name) {
-    // A node may have its data on the same disk.
+    if (::unlink((path_ + "/" + name).c_str()) == 0 || errno == ENOENT) return Done{};
+    return trouble("remove", path_ + "/" + name, errno);
+}
+
+/// A node may have its data on the same disk, so files are deleted gradually. Their names must all disappear first, or
+/// a concurrent backup would still find the files that it shares, and lose them after it has reported success.
+Result<Done> DirectoryStore::remove_data(const std::string& name) {
+    if (name.ends_with(unused_suffix)) return Done{};
+    if (!name.ends_with(".data") || !host::is_mounted_with_discard(path_)) return remove(name);
+    const std::filesystem::path path = path_ + "/" + name;
+    if (::rename(path.c_str(), std::filesystem::path(path).replace_extension(unused_suffix).c_str()) == 0)
+        return Done{};
+    return remove(name);
+}
+
+Result<Done> DirectoryStore::free_space() {
+    const auto files = names();
+    if (!files) return files.failure();
     host::GradualDeletion deletion(host::is_mounted_with_discard(path_) ? 1 : 0);
-    const std::string path = path_ + "/" + name;
-    if (!deletion.remove(AT_FDCWD, path.c_str()) && errno != ENOENT) return trouble("remove", path, errno);
-    deletion.wait();
+    for (const StoredName& file : **files) {
+        if (!file.name.ends_with(unused_suffix)) continue;
+        const std::string path = path_ + "/" + file.name;
+        if (!deletion.remove(AT_FDCWD, path.c_str()) && errno != ENOENT) return trouble("remove", path, errno);
+        deletion.wait();
+    }
     return Done{};
 }
 

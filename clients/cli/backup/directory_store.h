@@ -13,6 +13,8 @@ public:
     Result<std::unique_ptr<StoredFile>> write(const std::string& name) override;
     Result<Done> read(const std::string& name, const ChunkHandler& on_chunk) override;
     Result<Done> remove(const std::string& name) override;
+    Result<Done> remove_data(const std::string& name) override;
+    Result<Done> free_space() override;
     Result<Done> check_room(std::uint64_t bytes) override;
     std::string directory() const override { return path_; }
     std::string text() const override { return path_; }

@@ -44,6 +44,10 @@ public:
     virtual bool can_read() const { return true; }
     virtual bool can_remove() const { return true; }
     virtual Result<Done> remove(const std::string& name) = 0;
+    /// Removes a data file. The store may leave its space for free_space(), but must no longer list its name.
+    virtual Result<Done> remove_data(const std::string& name) { return remove(name); }
+    /// Frees the space that remove_data() has left, also in an earlier run. This can take minutes.
+    virtual Result<Done> free_space() { return Done{}; }
     /// Fails if the store is known to lack space for this many bytes.
     virtual Result<Done> check_room(std::uint64_t) { return Done{}; }
     /// The local directory that holds the files, or an empty string for external storage.

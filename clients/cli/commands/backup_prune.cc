@@ -114,6 +114,8 @@ Exit Pruning::go() {
         auto count = delete_backups(store_, contents_, go_);
         if (!count) return session_.fail(count.failure());
         files = *count;
+    } else if (!wanted_.dry_run) {
+        if (auto freed = store_.free_space(); !freed) return session_.fail(freed.failure());
     }
     return report(files);
 }
