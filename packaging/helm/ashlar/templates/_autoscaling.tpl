@@ -14,11 +14,15 @@ the default, because Helm and kubectl reset a field to 1 when it disappears from
 {{- else if include "ashlar.seesCluster" . -}}
 {{- $count := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int -}}
 {{- if not $count -}}
-{{- /* The pods outlive a StatefulSet that was deleted with --cascade=orphan. */ -}}
+{{- /* The pods outlive a StatefulSet that was deleted with --cascade=orphan. One that was just restarting has left only its claim. */ -}}
 {{- $count = int .Values.replicas -}}
-{{- range (lookup "v1" "Pod" .Release.Namespace "").items -}}
-{{- if regexMatch (printf "^%s-[0-9]+$" $name) .metadata.name -}}
-{{- $count = max $count (add1 (trimPrefix (printf "%s-" $name) .metadata.name | atoi)) -}}
+{{- $pods := (lookup "v1" "Pod" .Release.Namespace "").items | default list -}}
+{{- $claims := (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items | default list -}}
+{{- range $prefix, $objects := dict (printf "%s-" $name) $pods (printf "data-%s-" $name) $claims -}}
+{{- range $objects -}}
+{{- if regexMatch (printf "^%s[0-9]+$" $prefix) .metadata.name -}}
+{{- $count = max $count (add1 (trimPrefix $prefix .metadata.name | atoi)) -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
