@@ -178,7 +178,8 @@ Result<void> RunningNode::run() {
         EngineHealth health;
         host_.node()->storage().engine.health(health);
         busy.resources.backlog_percent = health.maintenance_backlog_percent.value_or(0);
-        busy.resources.slowdown_percent = health.write_slowdown_percent;
+        // More nodes would not help a compaction that fails on a damaged file.
+        if (health.damaged_files == 0) busy.resources.slowdown_percent = health.write_slowdown_percent;
         busy.resources.memory_milli = health.memory_used_milli;
     });
     watch_for_alarms();

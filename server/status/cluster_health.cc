@@ -54,7 +54,7 @@ std::string doubt_about(const NodeStatus& node) {
         return kit::text(name, " may be down, so requests avoid it: check the node and its network");
     if (node.entry.has(wire::Alarm::delays_writes))
         return kit::text(name, " is delaying writes until its flushes and compactions catch up: ",
-                         "write less, or add nodes or faster disks");
+                         "check its log for failures, and otherwise write less, or add nodes or faster disks");
     if (node.state == PeerState::slow)
         return kit::text(name, " is responding slowly, so reads prefer other replicas: check its load and its disk");
     if (!node.accusers.empty())

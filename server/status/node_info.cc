@@ -37,6 +37,7 @@ void add_refusal(const node::Facts& facts, NodeStatus& node) {
 }
 
 void add_pending_hints(const node::Facts& facts, NodeStatus& node) {
+    if (!facts.can_deliver_hints) return;
     auto owed = facts.hints.find(node.entry.node);
     if (owed == facts.hints.end()) return;
     node.owed = owed->second.entries;

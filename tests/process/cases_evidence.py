@@ -154,7 +154,7 @@ class WriteSlowdown(WithWorkspace):
         self.workspace.file("hang", "")
 
         def is_slowed():
-            return metrics(daemon)["ashlar_lsm_write_slowdown_percent", ""] > 0
+            return metrics(daemon)["ashlar_lsm_write_slowdown_percent", ""] >= 60
 
         def blames_compaction():
             advice, = Cli(daemon).json("cluster", "advice", "--scale-up-after", "5s", "--machine-time", "0s")[1]["advice"]

@@ -56,6 +56,7 @@ struct Node::Components {
     void pace_background_work(Instant now);
     void publish_utilisation(Instant now, const port::BusyMeasured& busy);
     std::vector<wire::KeptHints> kept_hints() const;
+    bool can_deliver_hints() const;
     bool may_leave_hints();
     bool lacks_only_incoming();
     void check_disk(const port::Turn& turn);

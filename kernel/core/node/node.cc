@@ -202,7 +202,8 @@ Facts Node::facts() const {
                  !components.quarantine.is_active() && !components.is_lost(),
                  components.members.refused(),
                  components.members.used(),
-                 components.changes.state().has_handed_over};
+                 components.changes.state().has_handed_over,
+                 components.can_deliver_hints()};
 }
 
 }  // namespace ashlar::node

@@ -83,6 +83,7 @@ struct Facts {
     std::map<NodeId, std::string> refused;  ///< The nodes with incompatible plugins or protocols, and how each differs.
     member::Resolvers resolvers_used;       ///< The conflict resolvers of all tables.
     bool has_handed_over = false;           ///< See ledger::State::has_handed_over.
+    bool can_deliver_hints = true;          ///< False for a former member, whose hints the replicas refuse.
 };
 
 struct Controls;

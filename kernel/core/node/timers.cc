@@ -150,8 +150,7 @@ void Node::Components::publish_load() {
     const std::size_t waiting =
         (coordinator.waiting() + replica_server.waiting()) * 1000 / parts.limits.requests_in_flight;
     self.load_milli = std::max(static_cast<std::uint32_t>(waiting), coordinator.timings().load_milli());
-    // Replicas refuse the hints of a former member, so nobody must wait for their delivery.
-    const bool can_deliver = changes.state().agreed.member(self.node) != nullptr;
+    const bool can_deliver = can_deliver_hints();
     self.hints = can_deliver ? std::max<std::uint64_t>(hints.entries(), may_leave_hints() ? 1 : 0) : 0;
     self.kept = can_deliver ? kept_hints() : std::vector<wire::KeptHints>();
     self.counters = dots.leased();
@@ -186,6 +185,11 @@ void Node::Components::publish_utilisation(Instant now, const port::BusyMeasured
     // A slowdown limits nothing while nobody writes.
     if (!commits.take_has_held_back()) self.resources.slowdown_percent = 0;
     if (busy.clients != nullptr) self.clients = *busy.clients;
+}
+
+/// Replicas refuse the hints of a former member, so nobody must wait for their delivery.
+bool Node::Components::can_deliver_hints() const {
+    return changes.state().agreed.member(catalogue.self()) != nullptr;
 }
 
 /// Returns the replicas for which this node stores the most hints.

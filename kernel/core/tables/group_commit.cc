@@ -39,7 +39,6 @@ void GroupCommit::note(const port::Turn& turn, Sync mode) {
 }
 
 void GroupCommit::wait(Listener& whom, base::SlotId name, Sequence until) {
-    if (delays_writes()) has_held_back_ = true;
     // A retried write may wait for an older sequence than the newest waiter: keep the queue sorted.
     auto at = waiting_.end();
     while (at != waiting_.begin() && until < std::prev(at)->until) --at;

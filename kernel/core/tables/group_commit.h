@@ -53,9 +53,11 @@ public:
     void wait(Listener& whom, base::SlotId name, Sequence until);
     /// Whether a write has to wait() even if its sync mode does not ask for that.
     bool delays_writes() const { return write_delay_.us != 0; }
-    /// Records that the engine has rejected a request's write as overloaded.
-    void note_rejection() { has_held_back_ = true; }
-    /// Returns whether a request's write has been delayed or rejected since the previous call.
+    /// Records that a client's write has arrived, and whether the engine has rejected it as overloaded.
+    void note_arrival(Instant now, bool is_rejected) {
+        if (is_rejected || (delays_writes() && (under_way_ || now < pause_.ended))) has_held_back_ = true;
+    }
+    /// Returns whether a client's write has been rejected or has had to wait for a pause since the previous call.
     bool take_has_held_back() { return std::exchange(has_held_back_, false); }
     /// The latest pause. While waiters are being called, it is the one that preceded their sync.
     const WritePause& pause() const { return pause_; }

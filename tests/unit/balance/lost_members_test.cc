@@ -197,6 +197,7 @@ TEST_F(LostMembers, AFormerMemberKeepsItsHintsButDoesNotReportThemAsPending) {
     ASSERT_EQ(cluster_->at(4).node->ring().members.size(), 3u) << "the node has learned of its removal";
 
     EXPECT_EQ(reported_hints(), 0u);
+    EXPECT_FALSE(cluster_->at(4).node->facts().can_deliver_hints);
     EXPECT_NE(cluster_->at(4).node->facts().hints[NodeId{3}].entries, 0u);
 }
 

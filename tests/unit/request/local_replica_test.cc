@@ -198,6 +198,27 @@ TEST_F(ReplicaRoom, AWriteBlamesTheSlowdownOnlyIfThePauseWasLongerThanItsSync) {
     EXPECT_EQ(longest_wait(milliseconds(30), milliseconds(2)), std::pair(false, milliseconds(2)));
 }
 
+TEST_F(ReplicaRoom, OnlyAClientsWriteThatArrivesInAPauseCountsAsHeldBack) {
+    BehindEngine engine{*stage.engine};
+    engine.percent = 50;
+    tables::GroupCommit slowed{engine, works, limits};
+    LocalReplica writer{engine, works, slowed, keeper, limits, *this};
+    const auto is_held_back = [&](Duration after, bool is_handoff) {
+        stage.pass(after);
+        auto write = write_ask(1, Sync::always);
+        write.is_handoff = is_handoff;
+        EXPECT_FALSE(writer.write(turn(), write));
+        stage.pass(milliseconds(30));
+        slowed.pump(turn());
+        run_lanes();
+        return slowed.take_has_held_back();
+    };
+    EXPECT_FALSE(is_held_back(seconds(5), false));
+    EXPECT_TRUE(is_held_back(milliseconds(5), false));
+    EXPECT_FALSE(is_held_back(milliseconds(5), true));
+    EXPECT_FALSE(is_held_back(seconds(5), false));
+}
+
 TEST_F(ReplicaRoom, WritesWaitLongerAsTheEngineAsksForMoreSlowdown) {
     BehindEngine engine{*stage.engine};
     tables::GroupCommit slowed{engine, works, limits};

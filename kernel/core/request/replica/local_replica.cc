@@ -110,7 +110,7 @@ Result<Sequence> LocalReplica::apply_hinted(const LocalWrite& ask) {
 
 std::optional<LocalWriteResult> LocalReplica::write(const port::Turn& turn, const LocalWrite& ask) {
     auto applied = ask.absent.value == 0 ? apply(ask) : apply_hinted(ask);
-    if (!applied && applied.error().code == Code::overloaded) syncs_.note_rejection();
+    if (!ask.is_handoff) syncs_.note_arrival(turn.now.steady, !applied && applied.error().code == Code::overloaded);
     if (!applied) return LocalWriteResult{false, applied.error(), false};
     kit::invariant(applied_ < *applied, "the engine gives each write a higher sequence number");
     applied_ = *applied;

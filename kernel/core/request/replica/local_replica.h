@@ -47,6 +47,7 @@ struct LocalWrite {
     Sync sync = Sync::always;  ///< Never Sync::table_default.
     NodeId absent;             ///< If set, the entry is also stored as a hint for this replica, in the same batch.
     Sequence seen = 0;         ///< The engine's sequence number when the entry being updated was read, or 0.
+    bool is_handoff = false;   ///< The write delivers a hint, so no client waits for it.
 };
 struct LocalWriteResult {
     bool ok = true;

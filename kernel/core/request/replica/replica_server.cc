@@ -251,7 +251,9 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::PushHi
     base::SlotId id = remember(turn, Kind::hint, hint.key.table, from, hint.ref, Duration{0});
     if (!fit) return write_done(turn, id, LocalWriteResult{false, fit.error(), false});
     // The sender deletes the hint after the acknowledgement, so the entry must be synced first.
-    keep(turn, **table, LocalWrite{id, hint.key, hint.entry, Sync::always, {}});
+    LocalWrite write{id, hint.key, hint.entry, Sync::always, {}};
+    write.is_handoff = true;
+    keep(turn, **table, write);
 }
 
 void ReplicaServer::read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& read) {
