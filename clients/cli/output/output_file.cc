@@ -168,6 +168,8 @@ Result<Done> OutputFile::sync() {
     if (descriptor_ < 0) return Done{};
     if (auto flushed = flush(); !flushed) return flushed;
     if (!sync_if_supported(descriptor_) && errno != EROFS) return trouble();
+    // A backup would otherwise fill the page cache, at the expense of a node on the same machine.
+    if (!beside_.empty()) static_cast<void>(::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED));
     return ::close(std::exchange(descriptor_, -1)) == 0 ? Result<Done>(Done{}) : trouble();
 }
 
