@@ -1,5 +1,6 @@
 """Real nodes with the rocksdb storage engine. The extended check `rocksdb` runs these cases by setting ASHLAR_ROCKSDB=1."""
 
+import contextlib
 import glob
 import json
 import os
@@ -212,6 +213,31 @@ class CapacityAdvice(Case):
             wait_until("the advice to add a node", lambda: write_and_ask(store))
         os.remove(slow)
         wait_until("the advice to be withdrawn", lambda: not needs_nodes_for_compaction())
+
+    def test_a_compaction_that_fails_on_a_damaged_file_calls_for_no_nodes(self):
+        slow = self.workspace.file("hang", "yes")
+        cluster = Cluster(self.workspace, 1, plugins__directory=self.plugins, **rocksdb(memtable_bytes="64 KiB"))
+        daemon, = cluster.daemons
+        daemon.environment.update(hanging_disk(self.workspace, SLOW_COMPACTIONS))
+        cluster.start()
+
+        def resource_and_state():
+            advice, = Cli(daemon).json("cluster", "advice", "--scale-up-after", "5s", "--machine-time", "0s")[1]["advice"]
+            return advice.get("resource"), advice["state"]
+
+        with cluster.store(0) as store:
+            def is_rejected():
+                items = [PutItem(key=os.urandom(8), value=os.urandom(8000), overwrite=True) for _ in range(5)]
+                return all(item.error_code for item in store.multi_put(MultiPutRequest(table="default", items=items)).items)
+
+            wait_until("the advice to add a node", lambda: is_rejected() and resource_and_state() == ("compaction", "short"))
+            for path in tables_of(daemon):
+                with contextlib.suppress(FileNotFoundError), open(path, "r+b") as table:
+                    table.seek(1000)
+                    table.write(b"damage")
+            os.remove(slow)
+            wait_until("the advice to be withdrawn", lambda: is_rejected() and metric(daemon, "ashlar_storage_damaged_files")
+                       and resource_and_state() != ("compaction", "short"))
 
 
 class FullDisk(Case):
