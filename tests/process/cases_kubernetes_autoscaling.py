@@ -156,6 +156,8 @@ class NumberOfPods(Autoscaled):
             self.ok("kubectl", "delete", "pod/ashlar-4", "--ignore-not-found")
             self.upgrade("storage.size=200Gi", mode)
             self.assertEqual(self.count(), 5)
+            wait_until("the last pod", lambda: len(self.api.get("pods?labelSelector=app.kubernetes.io/component=node")["items"]) == 5)
+            self.assert_untouched(5)
             self.ok("helm", "uninstall", "ashlar")
             wait_until("all pods to end", lambda: not self.api.get("pods")["items"])
             self.ok("kubectl", "delete", "pvc", "--all")

@@ -50,7 +50,7 @@ Result<std::unique_ptr<Store>> DirectoryStore::open(const std::string& path, boo
     if (!std::filesystem::is_directory(path, error)) return failed(path + " is not a directory");
     const std::string whole = std::filesystem::canonical(path, error).string();
     if (error) return trouble("read", path, error.value());
-    return std::unique_ptr<Store>(new DirectoryStore(whole));
+    return std::unique_ptr<Store>(new DirectoryStore(whole, host::is_mounted_with_discard(whole)));
 }
 
 Result<std::optional<std::vector<StoredName>>> DirectoryStore::names() {
@@ -101,7 +101,7 @@ Result<Done> DirectoryStore::remove(const std::string& name) {
 /// a concurrent backup would still find the files that it shares, and lose them after it has reported success.
 Result<Done> DirectoryStore::remove_data(const std::string& name) {
     if (name.ends_with(unused_suffix)) return Done{};
-    if (!name.ends_with(".data") || !host::is_mounted_with_discard(path_)) return remove(name);
+    if (!name.ends_with(".data") || !discards_) return remove(name);
     const std::filesystem::path path = path_ + "/" + name;
     if (::rename(path.c_str(), std::filesystem::path(path).replace_extension(unused_suffix).c_str()) == 0)
         return Done{};
@@ -111,7 +111,7 @@ Result<Done> DirectoryStore::remove_data(const std::string& name) {
 Result<Done> DirectoryStore::free_space() {
     const auto files = names();
     if (!files) return files.failure();
-    host::GradualDeletion deletion(host::is_mounted_with_discard(path_) ? 1 : 0);
+    host::GradualDeletion deletion(discards_ ? 1 : 0);
     for (const StoredName& file : **files) {
         if (!file.name.ends_with(unused_suffix)) continue;
         const std::string path = path_ + "/" + file.name;

@@ -20,8 +20,9 @@ public:
     std::string text() const override { return path_; }
 
 private:
-    explicit DirectoryStore(std::string path) : path_(std::move(path)) {}
+    DirectoryStore(std::string path, bool discards) : path_(std::move(path)), discards_(discards) {}
     std::string path_;
+    bool discards_;  ///< The file system is mounted with `discard`.
 };
 
 }  // namespace ashlar::cli::backup
