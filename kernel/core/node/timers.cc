@@ -182,8 +182,9 @@ void Node::Components::publish_utilisation(Instant now, const port::BusyMeasured
     self.requests = static_cast<std::uint32_t>((served - std::exchange(served_before, served)) * 1'000'000 /
                                                static_cast<std::uint64_t>(std::max<std::int64_t>(passed.us, 1)));
     self.resources = busy.resources;
-    // A slowdown limits nothing while nobody writes.
-    if (!commits.take_has_held_back()) self.resources.slowdown_percent = 0;
+    // A slowdown limits nothing while nobody writes, and more nodes could not share the writes to a single key.
+    const bool has_hot_writes = catalogue.loads().take_has_hot_writes();
+    if (!commits.take_has_held_back() || has_hot_writes) self.resources.slowdown_percent = 0;
     if (busy.clients != nullptr) self.clients = *busy.clients;
 }
 

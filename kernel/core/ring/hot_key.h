@@ -44,4 +44,26 @@ private:
     wire::HotKey candidate_;
 };
 
+/// Tells whether one key or key group received most of the bytes of a series of writes. This is the same majority vote,
+/// weighted by size. It always finds a key that has more than three quarters, and never one that has half or less.
+class WriteMajority {
+public:
+    void add(Token token, std::uint64_t bytes) {
+        total_ += bytes;
+        if (token == leader_) {
+            lead_ += bytes;
+        } else if (bytes <= lead_) {
+            lead_ -= bytes;
+        } else {
+            leader_ = token;
+            lead_ = bytes - lead_;
+        }
+    }
+    bool exists() const { return 2 * lead_ > total_; }
+
+private:
+    Token leader_ = 0;
+    std::uint64_t lead_ = 0, total_ = 0;
+};
+
 }  // namespace ashlar::ring

@@ -38,6 +38,7 @@ public:
         ++load.writes;
         ++served_;
         load.written_bytes += bytes;
+        majority_.add(key.token, bytes);
     }
 
     /// Does the periodic halving and hot key search. Returns true if hot_key() may have changed.
@@ -52,6 +53,8 @@ public:
     std::uint64_t served() const { return served_; }
     /// Returns the current hot key. Its table ID is 0 if no key is hot.
     const wire::HotKey& hot_key() const { return hot_key_; }
+    /// Returns whether one key or key group has received most of the written bytes since the previous call.
+    bool take_has_hot_writes() { return std::exchange(majority_, {}).exists(); }
 
 private:
     wire::PartitionLoad& of(const EntryKey& key) {
@@ -78,6 +81,7 @@ private:
     std::uint64_t served_ = 0;
     std::size_t watched_ = nothing;  ///< The partition that is being searched for a hot key.
     HotKeySearch search_;
+    WriteMajority majority_;
     Separators separators_;
     wire::HotKey hot_key_;
 };

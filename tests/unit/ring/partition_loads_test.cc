@@ -33,6 +33,25 @@ TEST(PartitionLoads, RequestsAreCountedInTheRightPartitionWhetherOrNotPartitions
     }
 }
 
+TEST(PartitionLoads, WritesAreHotIfOneKeyHasReceivedMostOfTheBytesSinceTheLastQuestion) {
+    PartitionLoads loads;
+    const auto are_hot = [&loads](std::size_t bytes_to_one_key, std::size_t bytes_to_others) {
+        for (Token other = 1; other <= 100; ++other) {
+            const EntryKey hot{777, TableId{1}, "hot"};
+            for (int i = 0; i < 10; ++i) {
+                loads.read(hot);
+                loads.write(hot, bytes_to_one_key / 10);
+            }
+            loads.write({other, TableId{1}, "other"}, bytes_to_others);
+        }
+        return loads.take_has_hot_writes();
+    };
+    EXPECT_FALSE(are_hot(100, 1'000'000)) << "a busy counter must not hide a bulk load";
+    EXPECT_TRUE(are_hot(800, 200)) << "the earlier bulk load no longer counts";
+    EXPECT_FALSE(loads.take_has_hot_writes());
+    EXPECT_FALSE(are_hot(500, 500));
+}
+
 TEST(PartitionLoads, TheRequestRateStaysCorrectWhenOldCountsAreHalved) {
     PartitionLoads loads;
     for (std::int64_t second = 1; second < 400; ++second) {
