@@ -52,9 +52,14 @@ std::string doubt_about(const NodeStatus& node) {
             "limits.connections_per_address or limits.waits: raise the limit, or spread the clients over more nodes");
     if (node.state == PeerState::suspect)
         return kit::text(name, " may be down, so requests avoid it: check the node and its network");
+    if (node.entry.has(wire::Alarm::damaged_file))
+        return kit::text(name, " has a damaged data file",
+                         node.entry.has(wire::Alarm::delays_writes) ? " and is delaying writes" : "",
+                         ": run `ashlar scrub` on that node to locate the damage, and check its disk");
     if (node.entry.has(wire::Alarm::delays_writes))
         return kit::text(name, " is delaying writes until its flushes and compactions catch up: ",
-                         "check its log for failures, and otherwise write less, or add nodes or faster disks");
+                         "check its log for failures. Otherwise write less, use faster disks, or see whether ",
+                         "`ashlar cluster advice` calls for more nodes");
     if (node.state == PeerState::slow)
         return kit::text(name, " is responding slowly, so reads prefer other replicas: check its load and its disk");
     if (!node.accusers.empty())

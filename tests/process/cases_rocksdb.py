@@ -192,52 +192,41 @@ class Purge(Case):
 class CapacityAdvice(Case):
     long = True
 
-    def test_a_stalled_compaction_calls_for_more_nodes_until_it_catches_up(self):
-        slow = self.workspace.file("hang", "yes")
+    def setUp(self):
+        super().setUp()
+        self.slow = self.workspace.file("hang", "yes")
         cluster = Cluster(self.workspace, 1, plugins__directory=self.plugins, **rocksdb(memtable_bytes="64 KiB"))
-        daemon, = cluster.daemons
-        daemon.environment.update(hanging_disk(self.workspace, SLOW_COMPACTIONS))
+        self.daemon, = cluster.daemons
+        self.daemon.environment.update(hanging_disk(self.workspace, SLOW_COMPACTIONS))
         cluster.start()
+        self.store = self.enterContext(cluster.store(0))
+        wait_until("the advice to add a node", lambda: self.writes_are_rejected() and self.needs_nodes_for_compaction())
 
-        def needs_nodes_for_compaction():
-            done = Cli(daemon)("cluster", "advice", "--json", "--scale-up-after", "5s", "--machine-time", "0s")
-            self.assertEqual(done.returncode, 0, done.stderr)
-            return any(one["state"] == "short" and one["resource"] == "compaction" and one["wanted"] > 1 for one in json.loads(done.stdout)["advice"])
+    def needs_nodes_for_compaction(self):
+        done = Cli(self.daemon)("cluster", "advice", "--json", "--scale-up-after", "5s", "--machine-time", "0s")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return any(one["state"] == "short" and one["resource"] == "compaction" and one["wanted"] > 1 for one in json.loads(done.stdout)["advice"])
 
-        def write_and_ask(store):
-            items = [PutItem(key=os.urandom(8), value=os.urandom(8000), overwrite=True) for _ in range(5)]
-            store.multi_put(MultiPutRequest(table="default", items=items))  # Rejected items do not matter.
-            return needs_nodes_for_compaction()
+    def writes_are_rejected(self, *keys):
+        items = [PutItem(key=key, value=os.urandom(8000), overwrite=True) for key in keys or [os.urandom(8) for _ in range(5)]]
+        return all(item.error_code for item in self.store.multi_put(MultiPutRequest(table="default", items=items)).items)
 
-        with cluster.store(0) as store:
-            wait_until("the advice to add a node", lambda: write_and_ask(store))
-        os.remove(slow)
-        wait_until("the advice to be withdrawn", lambda: not needs_nodes_for_compaction())
+    def test_a_stalled_compaction_calls_for_more_nodes_until_it_catches_up(self):
+        os.remove(self.slow)
+        wait_until("the advice to be withdrawn", lambda: not self.needs_nodes_for_compaction())
+
+    def test_rejected_writes_to_one_key_call_for_no_nodes(self):
+        wait_until("the advice to be withdrawn", lambda: self.writes_are_rejected(b"hot") and not self.needs_nodes_for_compaction())
 
     def test_a_compaction_that_fails_on_a_damaged_file_calls_for_no_nodes(self):
-        slow = self.workspace.file("hang", "yes")
-        cluster = Cluster(self.workspace, 1, plugins__directory=self.plugins, **rocksdb(memtable_bytes="64 KiB"))
-        daemon, = cluster.daemons
-        daemon.environment.update(hanging_disk(self.workspace, SLOW_COMPACTIONS))
-        cluster.start()
-
-        def resource_and_state():
-            advice, = Cli(daemon).json("cluster", "advice", "--scale-up-after", "5s", "--machine-time", "0s")[1]["advice"]
-            return advice.get("resource"), advice["state"]
-
-        with cluster.store(0) as store:
-            def is_rejected():
-                items = [PutItem(key=os.urandom(8), value=os.urandom(8000), overwrite=True) for _ in range(5)]
-                return all(item.error_code for item in store.multi_put(MultiPutRequest(table="default", items=items)).items)
-
-            wait_until("the advice to add a node", lambda: is_rejected() and resource_and_state() == ("compaction", "short"))
-            for path in tables_of(daemon):
-                with contextlib.suppress(FileNotFoundError), open(path, "r+b") as table:
-                    table.seek(1000)
-                    table.write(b"damage")
-            os.remove(slow)
-            wait_until("the advice to be withdrawn", lambda: is_rejected() and metric(daemon, "ashlar_storage_damaged_files")
-                       and resource_and_state() != ("compaction", "short"))
+        for path in tables_of(self.daemon):
+            with contextlib.suppress(FileNotFoundError), open(path, "r+b") as table:
+                table.seek(1000)
+                table.write(b"damage")
+        os.remove(self.slow)
+        wait_until("the advice to be withdrawn", lambda: self.writes_are_rejected() and metric(self.daemon, "ashlar_storage_damaged_files")
+                   and not self.needs_nodes_for_compaction())
+        wait_until("the warning", lambda: b"has a damaged data file and is delaying writes" in Cli(self.daemon)("status").stdout)
 
 
 class FullDisk(Case):

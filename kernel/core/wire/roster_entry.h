@@ -97,6 +97,7 @@ enum class Alarm : std::uint32_t {
     disk_hangs = 2,        ///< A sync has not completed for several seconds.
     connections_full = 4,  ///< New clients are being refused because of limits.connections.
     delays_writes = 8,     ///< Writes are slowed down until flushes and compactions catch up.
+    damaged_file = 16,     ///< A data file that is in use has a corrupt block.
 };
 /// From this protocol on, nodes report their use of resources other than the processor.
 inline constexpr std::uint8_t protocol_of_resources = 18;

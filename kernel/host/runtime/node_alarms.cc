@@ -53,15 +53,17 @@ void NodeAlarms::check() {
                                               " s: check the disk and `dmesg`"));
     if (!hangs && self_.has(wire::Alarm::disk_hangs)) log_.write(LogLevel::info, "the data disk completes syncs again");
     hung_.set(hangs ? 1 : 0);
-    const bool delays = delays_writes();
+    EngineHealth health;
+    engine_.health(health);
+    const bool delays = delays_writes(health), is_damaged = health.damaged_files != 0;
     if (delays && !self_.has(wire::Alarm::delays_writes))
-        log_.write(LogLevel::warn,
-                   "writes are being delayed until flushes and compactions catch up: write less, or add nodes or "
-                   "faster disks");
+        log_.write(LogLevel::warn, kit::text("writes are being delayed until flushes and compactions catch up: ",
+                                             is_damaged ? "a damaged data file may prevent that, so run `ashlar scrub`"
+                                                        : "write less, or add nodes or faster disks"));
     if (!delays && self_.has(wire::Alarm::delays_writes)) log_.write(LogLevel::info, "writes are no longer delayed");
     self_.alarms = alarm_bit(wire::Alarm::reported, true) | alarm_bit(wire::Alarm::disk_hangs, hangs) |
                    alarm_bit(wire::Alarm::connections_full, refuses_clients()) |
-                   alarm_bit(wire::Alarm::delays_writes, delays);
+                   alarm_bit(wire::Alarm::delays_writes, delays) | alarm_bit(wire::Alarm::damaged_file, is_damaged);
     timer_.after(seconds(1), [this] { check(); });
 }
 
@@ -81,9 +83,7 @@ bool NodeAlarms::refuses_clients() {
     return update_countdown(checks_until_refusal_expires_, has_refused, checks_after_refusal);
 }
 
-bool NodeAlarms::delays_writes() {
-    EngineHealth health;
-    engine_.health(health);
+bool NodeAlarms::delays_writes(const EngineHealth& health) {
     const bool is_slowed = health.write_slowdown_percent >= alarming_slowdown_percent;
     return update_countdown(checks_until_slowdown_expires_, is_slowed, checks_after_slowdown);
 }

@@ -22,7 +22,7 @@ private:
     void check();
     bool disk_hangs();
     bool refuses_clients();
-    bool delays_writes();
+    bool delays_writes(const EngineHealth& health);
 
     DiskProbe& disk_;
     const StorageEngine& engine_;
