@@ -73,6 +73,16 @@ std::vector<std::string> choose_leavers(std::vector<CapacityNode> nodes, std::ui
     return out;
 }
 
+/// Returns why the cluster cannot rely on this node to take over more data, or nullptr if it can.
+const char* obstacle_to_shrinking(const CapacityNode& node) {
+    if (node.busy_milli == 0) return " has not reported its load yet";
+    if (!node.reports_resources) return " does not report the load of its disk: upgrade it";
+    if (node.is_suspect) return " may be down";
+    if (!node.is_writable) return " cannot store writes; `ashlar status` shows why";
+    if (node.has_damaged_file) return " has a damaged data file";
+    return node.is_refilled ? " is still being rebuilt" : nullptr;
+}
+
 /// Computes the advice for a data centre or cluster. It tests the conditions in docs/scaling.md until one applies.
 class Judge {
 public:
@@ -325,7 +335,7 @@ private:
         return conclude(State::slow,
                         kit::text("requests are slow although their coordinators are not busy",
                                   cause.empty() ? "" : ", and on this node most of them waited for " + cause,
-                                  ". Run `ashlar slow` to see where the time goes. Adding nodes would not help"));
+                                  ". Run `ashlar slow` to see where the time goes"));
     }
 
     /// Returns the size that is known to suffice for this load.
@@ -337,19 +347,15 @@ private:
     }
 
     bool is_ample() {
-        if (now_.backlog_percent > backlog_most_percent &&
-            std::max(in_steps(need_.after_removal(now_)), least_) < have_)
+        if (std::max(in_steps(need_.after_removal(now_)), least_) >= have_) return false;
+        for (const CapacityNode& node : group_.nodes)
+            if (const char* why = obstacle_to_shrinking(node))
+                return conclude(State::blocked, kit::text("no advice: ", node.name, why));
+        if (now_.backlog_percent > backlog_most_percent)
             return conclude(State::steady,
                             kit::text(nodes_text(have_), " are kept, because a node has a compaction backlog of ",
                                       now_.backlog_percent, "%: ", need_.use(now_)));
         if (enough_for(now_) >= have_) return false;
-        for (const CapacityNode& node : group_.nodes) {
-            const char* why = node.busy_milli == 0      ? " has not reported its load yet"
-                              : !node.reports_resources ? " does not report the load of its disk: upgrade it"
-                              : node.is_refilled        ? " is still being rebuilt"
-                                                        : nullptr;
-            if (why != nullptr) return conclude(State::blocked, kit::text("no advice: ", node.name, why));
-        }
         const std::vector<CapacitySample> waited = history_.last(ample_for_, window_);
         std::uint32_t highest = 0, busiest = 0;
         Instant low_since = std::max(history_.since(), Instant{now_.at.us - ample_for_.us});

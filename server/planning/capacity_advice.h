@@ -30,6 +30,9 @@ struct CapacityNode {
     bool is_down = false;
     bool is_refused = false;  ///< The node runs, but with incompatible plugins or protocols (member/compatibility.h).
     bool is_refilled = false;
+    bool is_suspect = false;
+    bool has_damaged_file = false;
+    bool is_writable = true;  ///< False if the node rejects writes or its disk hangs.
 };
 
 struct CapacityGroup {

@@ -109,6 +109,7 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
         node.machine = machines.machine_of(member.node);
         node.is_refused = refused.contains(member.node);
         node.is_down = !node.is_refused && members_.state(member.node) == PeerState::down;
+        node.is_suspect = members_.state(member.node) == PeerState::suspect;
         const wire::RosterEntry* entry = members_.entry(member.node);
         node.name = names_.name_of(member.node);
         if (entry == nullptr) continue;
@@ -117,6 +118,8 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
         node.load_milli = entry->load_milli;
         node.data_bytes = entry->data_bytes;
         node.is_refilled = entry->refilling_milli != 0;
+        node.has_damaged_file = entry->has(wire::Alarm::damaged_file);
+        node.is_writable = entry->disk != wire::DiskRoom::none && !entry->has(wire::Alarm::disk_hangs);
         node.hot_key = hot_key_of(*entry);
         const auto hot = std::ranges::find(agreed().tables, entry->hot_key.table, &port::Table::id);
         node.is_group_hot = hot != agreed().tables.end() && is_group(entry->hot_key, *hot);

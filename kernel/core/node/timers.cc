@@ -238,7 +238,10 @@ void Node::Components::note_disk(const EngineStats& stats) {
     // Data that is only in the commit log is not in any SSTable yet, so both sizes count.
     self.data_bytes = stats.disk_bytes + stats.log_bytes;
     const EngineFigures figures = parts.engine->figures();
-    self.disk_free_bytes = figures.disk_free_bytes;
+    EngineHealth health;
+    if (!stats.writable) parts.engine->health(health);
+    // Zero would mean that the engine does not report the free space.
+    self.disk_free_bytes = std::max<std::uint64_t>(figures.disk_free_bytes, health.is_disk_full ? 1 : 0);
     if (figures.disk_nearly_full && stats.writable) self.disk = wire::DiskRoom::little;
 }
 

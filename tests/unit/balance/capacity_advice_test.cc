@@ -201,8 +201,7 @@ TEST(CapacityAdvice, SlowRequestsOnIdleNodesDoNotTriggerScalingUp) {
     east.at(4).load_milli = 900;
     east.pass(seconds(600));
     expect(east, State::slow,
-           "requests are slow although their coordinators are not busy. Run `ashlar slow` to see where the time goes. "
-           "Adding nodes would not help");
+           "requests are slow although their coordinators are not busy. Run `ashlar slow` to see where the time goes");
 }
 
 TEST(CapacityAdvice, AdvisesNoFurtherNodeIfThePreviouslyAddedNodeDidNotLowerTheLoad) {

@@ -122,6 +122,20 @@ TEST(ScarcestResource, TheLimitOfAnEngineInMemoryCountsLikeDiskSpace) {
     EXPECT_EQ(east.advice().resource, NodeResource::memory);
 }
 
+TEST(ScarcestResource, AnImpairedNodePreventsShrinking) {
+    AdvisedGroup east = idle_nodes(4);
+    east.pass(hours(2));
+    expect_size(east, AdviceState::ample, 3);
+    east.at(4).has_damaged_file = true;
+    expect(east, AdviceState::blocked, "no advice: n4 has a damaged data file");
+    east.at(3).is_writable = false;
+    east.resources.backlog_percent = 100;
+    east.pass(seconds(60));
+    expect(east, AdviceState::blocked, "no advice: n3 cannot store writes; `ashlar status` shows why");
+    east.at(2).is_suspect = true;
+    expect(east, AdviceState::blocked, "no advice: n2 may be down");
+}
+
 TEST(ScarcestResource, ANodeThatReportsOnlyItsProcessorPreventsShrinking) {
     AdvisedGroup east = idle_nodes(5);
     east.at(2).reports_resources = false;
