@@ -16,6 +16,8 @@ constexpr std::int64_t stops_within_s = 30 * 60;
 constexpr std::int64_t former_s = 60;
 /// How long a requested machine that turned out not to be needed is kept, in case the load returns.
 constexpr std::int64_t spare_s = 30 * 60;
+/// If most members have kept to an older ring for this long, the cluster has been restored from disk snapshots.
+constexpr std::int64_t restored_after_s = 60;
 
 std::string name_of(const thrift::CapacityAdvice& advice) {
     return advice.datacentre.empty() ? "the cluster" : advice.datacentre;
@@ -253,6 +255,8 @@ void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, s
                         "upgrade all nodes");
     // Remove no node while members are still owed hints, because the hints would have to be moved too.
     if (std::ranges::any_of(seen.nodes, [](const auto& node) { return node.member && node.hints_owed != 0; })) return;
+    if (const thrift::NodeStanding* silent = find_silent(seen))
+        return log_once(out, advice.datacentre, "not scaling down until " + silent->name + " responds");
     Step step;
     step.kind = Step::Kind::leave;
     step.datacentre = advice.datacentre;
@@ -359,12 +363,23 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
     return out;
 }
 
+void Autoscale::notice_restore(const Seen& seen, std::int64_t now, std::vector<Step>& out) {
+    if (!is_outdated(seen) || !is_current(seen) || !reaches_majority(seen.nodes)) return older_since_.reset();
+    if (!older_since_) older_since_ = now;
+    if (now - *older_since_ < restored_after_s) return;
+    log_once(out, "", "the cluster has returned to an earlier ring, as after a restore: continuing with that ring");
+    epoch_ = seen.epoch;
+    older_since_.reset();
+    leaving_.clear();  // The restored members may lack the data that these nodes have handed over.
+}
+
 std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
     std::vector<Step> out;
     refusals_.clear();
+    notice_restore(seen, now, out);
     // Ignore the report if the responding node has an outdated ring. Its advice would repeat the step that was just
     // taken, and it would describe newly added members as nodes that have left.
-    if (seen.epoch < epoch_) {
+    if (is_outdated(seen)) {
         log_once(out, "", "waiting: the node that responded has not received the latest ring change yet");
         return out;
     }

@@ -59,6 +59,7 @@ public:
     void forget(const std::string& node) { machines_.forget(node); }
     /// Records the epoch of a committed ring change. Reports from nodes with an older ring are then ignored.
     void agreed(std::int64_t epoch) { epoch_ = std::max(epoch_, epoch); }
+    bool is_outdated(const Seen& seen) const { return seen.epoch < epoch_; }
     /// Records that the node's removal has been committed.
     void leaves(const std::string& node) { leaving_.insert(node); }
     /// Records that the dead node's forced removal has been committed.
@@ -90,6 +91,7 @@ private:
         std::string datacentre;
         std::set<std::string> nodes;  ///< Their node IDs.
     };
+    void notice_restore(const Seen& seen, std::int64_t now, std::vector<Step>& out);
     void look_for_twins(const Seen& seen, std::int64_t now);
     std::vector<std::string> find_waiting(const thrift::CapacityAdvice& advice, std::int64_t now,
                                           std::vector<Step>& out);
@@ -121,6 +123,7 @@ private:
     std::map<std::string, std::string> refusals_;   ///< The latest rejected step, by data centre.
     /// The messages that were already logged and must not be repeated, by data centre.
     std::map<std::string, std::set<std::string>> logged_;
+    std::optional<std::int64_t> older_since_;  ///< Since when all running nodes have had a ring before `epoch_`.
 };
 
 }  // namespace ashlar::cli::autoscale

@@ -73,6 +73,15 @@ Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, R
                   !wanted.remove_command.empty()}),
       clocks_(now(), time_of_day()) {}
 
+Result<Seen> Operator::poll() {
+    for (std::size_t asked = 1;; ++asked) {
+        auto seen = see(session_, wanted_.rules);
+        if (!seen || (reaches_majority(seen->nodes) && !next_.is_outdated(*seen))) return seen;
+        if (asked >= each_node(session_.admin_route.endpoints).size()) return seen;
+        session_.admin.move_on();
+    }
+}
+
 std::optional<Seen> Operator::look() {
     for (const auto& ended : commands_.ended()) {
         if (ended.adds) {
@@ -82,7 +91,7 @@ std::optional<Seen> Operator::look() {
         next_.returned(ended.node, ended.well, now());
         log_line("the remove command for " + ended.node + " ended " + ended.how);
     }
-    auto seen = see(session_, wanted_.rules);
+    auto seen = poll();
     if (!seen) {
         log_line("cannot query the cluster: " + seen.failure().sentence);
         return std::nullopt;

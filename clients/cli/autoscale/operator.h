@@ -44,6 +44,8 @@ public:
     std::optional<Seen> look();
 
 private:
+    /// Fetches the cluster's state, and passes over nodes that are cut off or behind as long as there are others.
+    Result<Seen> poll();
     void log_line(const std::string& sentence);
     /// Loads the state that an earlier autoscaler has stored on the nodes.
     void recall();

@@ -1,6 +1,7 @@
 #include "autoscale/seen.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "kit/given_name.h"
 
@@ -23,6 +24,24 @@ bool is_dead(const Seen& seen, const thrift::NodeStanding& node) {
            (!seen.moves || std::ranges::any_of(seen.advice, [&](const thrift::CapacityAdvice& advice) {
                return std::ranges::count(advice.down, node.name) != 0;
            }));
+}
+
+bool reaches_majority(const std::vector<thrift::NodeStanding>& nodes) {
+    const auto up = std::ranges::count_if(nodes, [](const auto& node) { return node.member && node.state != "down"; });
+    return 2 * up > std::ranges::count(nodes, true, &thrift::NodeStanding::member);
+}
+
+bool is_current(const Seen& seen) {
+    return std::ranges::none_of(seen.nodes,
+                                [&](const auto& node) { return node.state != "down" && node.epoch > seen.epoch; });
+}
+
+const thrift::NodeStanding* find_silent(const Seen& seen) {
+    // A round of gossip takes a second, and each doubling of the cluster needs one more round.
+    const auto rounds = std::max<std::int64_t>(static_cast<std::int64_t>(std::bit_width(seen.nodes.size())) - 1, 2);
+    for (const thrift::NodeStanding& node : seen.nodes)
+        if (node.member && node.state != "down" && node.heard_ms_ago > rounds * 1000) return &node;
+    return nullptr;
 }
 
 bool is_own_name(const thrift::NodeStanding& node) {

@@ -25,6 +25,13 @@ bool is_member(const Seen& seen, const std::string& name);
 /// Whether the node is a member that is down and blocks ring changes. This excludes a force-removed node, which stays a
 /// member until its partitions have moved.
 bool is_dead(const Seen& seen, const thrift::NodeStanding& node);
+/// Whether most of the members are up, as far as the node that lists them can tell.
+bool reaches_majority(const std::vector<thrift::NodeStanding>& nodes);
+/// Whether no running node knows a newer ring than the one that has responded.
+bool is_current(const Seen& seen);
+/// Returns a member whose heartbeat is overdue, or nullptr. The failure detector takes several seconds longer to notice
+/// a node that hangs, and a removal that began meanwhile would wait for that node.
+const thrift::NodeStanding* find_silent(const Seen& seen);
 /// Whether the node's name has the form that free_name() generates for its data centre.
 bool is_own_name(const thrift::NodeStanding& node);
 /// Whether a node with this name is a member or is waiting to join. A node that merely appears to be up does not count,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "autoscale/seen.h"
 #include "kubernetes/pod_files.h"
 
 namespace ashlar::cli::kubernetes {
@@ -52,12 +53,16 @@ Result<thrift::StatusResponse> PodNodes::own_status(const std::string& pod) cons
 }
 
 std::optional<Peer> PodNodes::find_peer(const std::string& except) const {
+    std::optional<Peer> cut_off;
     for (int ordinal = 0; ordinal < 3; ++ordinal) {
         const std::string pod = release_.pod(ordinal);
         if (pod == except) continue;
-        if (auto view = status(pod); view && is_own_member(*view)) return Peer{pod, std::move(*view)};
+        auto view = status(pod);
+        if (!view || !is_own_member(*view)) continue;
+        if (autoscale::reaches_majority(view->nodes)) return Peer{pod, std::move(*view)};
+        if (!cut_off) cut_off = Peer{pod, std::move(*view)};
     }
-    return std::nullopt;
+    return cut_off;
 }
 
 std::string PodNodes::replicator(const Peer& peer) const {

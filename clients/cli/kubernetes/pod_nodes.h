@@ -28,7 +28,8 @@ public:
     Result<thrift::StatusResponse> status(const std::string& pod) const;
     /// Returns the status of the caller's own node, which is asked locally first and then by its host name.
     Result<thrift::StatusResponse> own_status(const std::string& pod) const;
-    /// Returns the first of the first three pods, other than `except`, whose node responds and is a member.
+    /// Returns the first of the first three pods, other than `except`, whose node responds and is a member. A node that
+    /// cannot reach most of the members is chosen only if there is no other.
     std::optional<Peer> find_peer(const std::string& except = {}) const;
     /// Returns the replicator that the cluster uses, or an empty string if that is unknown.
     std::string replicator(const Peer& peer) const;

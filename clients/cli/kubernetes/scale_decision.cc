@@ -24,12 +24,6 @@ ScaleStep trouble(ScaleStep step) {
     return step;
 }
 
-/// Whether no running node knows a newer ring than the one that has responded.
-bool is_current(const autoscale::Seen& seen) {
-    return std::ranges::none_of(seen.nodes,
-                                [&](const auto& node) { return !is_down(node) && node.epoch > seen.epoch; });
-}
-
 /// Returns the advice for the data centre of the release's pods.
 const thrift::CapacityAdvice* find_advice(const Release& release, const autoscale::Seen& seen) {
     for (const thrift::CapacityAdvice& advice : seen.advice)
@@ -181,6 +175,8 @@ ScaleStep ScaleDecision::shrink(const ScaleFacts& facts, const thrift::CapacityA
             return hold("not scaling down until " + node.name + " has caught up");
         if (release_.ordinal(node.name) >= 0) out.nodes.push_back(node);
     }
+    if (const thrift::NodeStanding* silent = autoscale::find_silent(*facts.seen))
+        return hold("not scaling down until " + silent->name + " responds");
     if (facts.set.ready < std::ssize(out.nodes)) return hold("not scaling down until all pods are ready");
     std::ranges::sort(out.nodes, {}, [this](const auto& node) { return release_.ordinal(node.name); });
     auto stay = std::max<std::ptrdiff_t>(std::ssize(out.nodes) - (advice.have - keep), least_);
@@ -198,7 +194,7 @@ ScaleStep ScaleDecision::shrink(const ScaleFacts& facts, const thrift::CapacityA
 ScaleStep ScaleDecision::next(const ScaleFacts& facts, std::int64_t now) {
     const int count = facts.set.replicas;
     if (count == 0 || facts.set.is_deleted) return hold("the StatefulSet has been scaled to zero or deleted");
-    if (facts.seen && !is_current(*facts.seen)) return {};
+    if (facts.seen && !autoscale::is_current(*facts.seen)) return {};
     if (const int needed = facts.seen ? pods_needed(release_, facts.seen->nodes) : 0; count < needed)
         return {ScaleKind::scale,
                 kit::text("restoring the number of pods from ", count, " to ", needed, ", because they hold data"),

@@ -99,6 +99,24 @@ TEST(Autoscale, RemovesNoNodeWhileHintsArePending) {
     EXPECT_TRUE(scale.next(east.seen, 0).empty());
 }
 
+TEST(Autoscale, RemovesANodeOnlyIfEveryMemberHasJustShownASignOfLife) {
+    East east(4);
+    east.set_advice("ample", 4, 3);
+    east.seen.advice[0].leave = "east-4";
+    east.seen.advice[0].removable = {"east-4"};
+    east.seen.nodes[3].heard_ms_ago = 3000;
+    Autoscale scale({.most = 9, .least = 3});
+    const std::vector<Step> steps = scale.next(east.seen, 0);
+    ASSERT_EQ(steps.size(), 1u);
+    EXPECT_EQ(steps[0].kind, Kind::none);
+    EXPECT_EQ(steps[0].sentence, "not scaling down until east-4 responds");
+    east.seen.nodes[3].heard_ms_ago = 900;
+    east.seen.nodes[1].heard_ms_ago = 3000;
+    EXPECT_EQ(scale.next(east.seen, 5).at(0).kind, Kind::none);
+    east.seen.nodes[1].heard_ms_ago = 900;
+    EXPECT_EQ(scale.next(east.seen, 15).at(0).kind, Kind::leave);
+}
+
 TEST(Autoscale, IgnoresAdviceFromANodeWithAnOlderRing) {
     East east(3);
     Autoscale scale({.most = 9});
@@ -112,6 +130,27 @@ TEST(Autoscale, IgnoresAdviceFromANodeWithAnOlderRing) {
     EXPECT_EQ(steps[0].kind, Kind::none) << "another node may have taken it in already";
     east.seen.epoch = 7;
     EXPECT_EQ(scale.next(east.seen, 30).at(0).kind, Kind::join);
+}
+
+TEST(Autoscale, AcceptsAnOlderRingThatAllRunningNodesHaveKeptForAMinute) {
+    East east(3);
+    Autoscale scale({.most = 9});
+    scale.agreed(7);
+    scale.leaves("east-4");
+    east.add("spare", false);
+    east.set_advice("short", 3, 4);
+    east.seen.epoch = 6;
+    east.seen.nodes[1].epoch = 7;
+    EXPECT_EQ(scale.next(east.seen, 0).at(0).kind, Kind::none);
+    EXPECT_TRUE(scale.next(east.seen, 100).empty()) << "one node has the newer ring";
+    east.seen.nodes[1].state = east.seen.nodes[2].state = "down";
+    for (const std::int64_t now : {200, 300}) EXPECT_TRUE(scale.next(east.seen, now).empty()) << "the node is cut off";
+    east.seen.nodes[1].state = east.seen.nodes[2].state = "alive";
+    east.seen.nodes[1].epoch = 6;
+    for (const std::int64_t now : {400, 459}) EXPECT_TRUE(scale.next(east.seen, now).empty());
+    const std::vector<Step> steps = scale.next(east.seen, 460);
+    ASSERT_EQ(steps.size(), 2u) << "east-4 must not be released: " << sentences(steps);
+    EXPECT_EQ(steps[1].kind, Kind::join);
 }
 
 TEST(Autoscale, ReleasesTheMachineOfANodeWhoseRemovalBeganBeforeTheAutoscalerStarted) {

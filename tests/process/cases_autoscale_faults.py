@@ -1,0 +1,58 @@
+"""The capacity advice and the autoscaler while a node runs but cannot do its work."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import unittest
+
+from cases_disk import fill_up, mount, unmount
+from client import PutRequest
+from cluster import QUICK, Cluster
+from harness import BUILD, Cli, Workspace, clean_environment, command_of, wait_until
+from network import Network
+
+
+class ImpairedNodes(unittest.TestCase):
+    long = True
+
+    def test_the_autoscaler_passes_over_a_node_that_is_cut_off_from_its_peers(self):
+        network = Network(3)
+        self.addCleanup(network.close)
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        cluster = Cluster(workspace, 3, network=network, **QUICK)
+        cluster.start()
+        network.part([0], [1, 2])
+        for at, down in (0, 2), (1, 1):
+            wait_until("the partition to be noticed", lambda: sum(node.state == "down" for node in cluster.status(at).nodes) == down)
+        admin = ",".join(f"{daemon.host}:{daemon.admin_port}" for daemon in cluster.daemons)
+        log = pathlib.Path(workspace.file("autoscale.log"))
+        with log.open("wb") as out:
+            autoscaler = subprocess.Popen(["ip", "netns", "exec", network.router, command_of(BUILD), "--admin", admin, "cluster", "autoscale",
+                                           "--max-nodes", "4", "--every", "1"], stdout=out, stderr=out, env=clean_environment())
+        self.addCleanup(autoscaler.wait)
+        self.addCleanup(autoscaler.terminate)
+        wait_until("the majority's view", lambda: "n1 is down" in log.read_text())
+        self.assertNotIn("only 1 of 3", log.read_text())
+
+    def test_a_disk_without_a_free_byte_calls_for_more_space(self):
+        disk = mount(48)
+        self.addCleanup(unmount, disk)
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        cluster = Cluster(workspace, 1, storage_engine__lsm__disk_reserve_bytes="4MiB")
+        daemon, = cluster.daemons
+        shutil.rmtree(daemon.data, ignore_errors=True)
+        os.mkdir(os.path.join(disk, "data"), 0o700)
+        os.symlink(os.path.join(disk, "data"), daemon.data)
+        cluster.start()
+        with cluster.store(0) as store:
+            store.put(PutRequest(table="default", key=b"key", value=os.urandom(10_000)))
+
+        def needs_space():
+            fill_up(disk, 0)
+            advice = Cli(daemon).json("cluster", "advice", "--scale-up-after", "5s", "--machine-time", "0s")[1]["advice"]
+            return [(one["state"], one.get("resource")) for one in advice] == [("short", "space")]
+
+        wait_until("the advice to add a node", needs_space)
