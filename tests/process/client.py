@@ -19,6 +19,9 @@ from ashlar_admin_thrift import ttypes as admin  # noqa: E402,F401
 from ashlar_thrift import Ashlar, constants  # noqa: E402,F401
 from ashlar_thrift.ttypes import *  # noqa: E402,F401,F403
 
+# Thrift makes exceptions immutable, but unittest must set their traceback to report a failure that one of them has caused.
+StoreError.__setattr__ = Exception.__setattr__  # noqa: F405
+
 
 def framed(host, port, namespace, timeout_ms, tls=None):
     """An open transport; a socket stays in the network namespace in which it was opened. `tls`: an ssl.SSLContext."""
