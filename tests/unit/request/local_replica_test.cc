@@ -47,7 +47,7 @@ protected:
     }
 
     tables::WritePause pause;  ///< The pause that the latest finished write reported.
-    TestNode stage;  // its node has written an entry; afterwards only the replica uses its engine
+    TestNode stage;            // its node has written an entry; afterwards only the replica uses its engine
     Bytes entry = [this] {
         EXPECT_TRUE(stage.put("key", "value").ok());
         return stage.engine->last_entry;
