@@ -15,10 +15,9 @@ bool is_in_the_way(const Version& version, const Table& table, const Fault& faul
 }
 
 void add_bad_blocks(const Version& version, const Table& table, std::vector<BadBlock>& out) {
-    const std::string detail = table.broken() ? table.broken()->detail : "block checksum mismatch";
     for (const Fault& fault : table.faults().all())
         if (is_in_the_way(version, table, fault))
-            out.push_back(BadBlock{table.name(), fault.offset, fault.tokens, detail});
+            out.push_back(BadBlock{table.name(), fault.offset, fault.tokens, fault.cause});
 }
 
 }  // namespace

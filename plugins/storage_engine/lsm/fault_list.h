@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct Fault {
     TableId table;
     TokenRange tokens;
     bool is_corrupt = true;  ///< If not, then the disk reported an error, which may pass.
+    std::string cause{};     ///< What is wrong, without the name of the file or the offset.
 };
 
 class FaultList {

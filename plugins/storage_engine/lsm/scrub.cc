@@ -64,7 +64,7 @@ private:
         const Fault* fault =
             table.faults().find([&](const Fault& one) { return one.offset <= offset && offset < one.end; });
         const BadBlock found{table.name(), fault ? fault->offset : offset, fault ? fault->tokens : tokens,
-                             error.detail};
+                             fault ? fault->cause : error.detail};
         if (bad.empty() || bad.back().file != found.file || bad.back().offset != found.offset) bad.push_back(found);
     }
     /// Of a file whose content the engine has in memory.

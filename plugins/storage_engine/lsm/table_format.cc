@@ -133,7 +133,7 @@ Bytes encode_footer(const Footer& footer) {
     return out;
 }
 
-Result<Footer> decode_footer(View bytes, const std::string& file) {
+Result<Footer> decode_footer(View bytes) {
     kit::Reader in(bytes);
     Footer f;
     f.sections.offset = in.u64();
@@ -143,13 +143,13 @@ Result<Footer> decode_footer(View bytes, const std::string& file) {
     std::uint64_t checksum = in.u64();
     std::uint32_t version = in.u32();
     if (in.u64() != table_magic || in.bad())
-        return fail(Code::corrupt, file + ": not an SSTable, or truncated: bad magic number");
+        return fail(Code::corrupt, "not an SSTable, or truncated: bad magic number");
     // Each format has its own seed. If the checksum holds with ours, then the format number was damaged on the disk.
     const bool holds = checksum == kit::hash64(checked, footer_seed);
-    if (!holds && version > table_format_version) return kit::newer_format(file, version, table_format_version);
+    if (!holds && version > table_format_version) return kit::newer_format("the file", version, table_format_version);
     if (!holds && version == 1)
-        return fail(Code::corrupt, file + ": a block was corrupt when this file was migrated from an earlier release");
-    if (!holds || version != table_format_version) return fail(Code::corrupt, file + ": footer checksum mismatch");
+        return fail(Code::corrupt, "a block was corrupt when this file was migrated from an earlier release");
+    if (!holds || version != table_format_version) return fail(Code::corrupt, "footer checksum mismatch");
     return f;
 }
 

@@ -105,6 +105,6 @@ struct Footer {
 
 Bytes encode_footer(const Footer& footer);
 /// corrupt, or unsupported for a newer format.
-Result<Footer> decode_footer(View bytes, const std::string& file);
+Result<Footer> decode_footer(View bytes);
 
 }  // namespace ashlar::lsm

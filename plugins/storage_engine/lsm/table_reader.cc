@@ -48,9 +48,10 @@ Result<std::shared_ptr<Table>> Table::open(EngineContext& context, const TableFa
         table->unused_bytes_ = table->file_->size() - facts.file_bytes;
         return table;
     }
-    if (directory.error().code != Code::corrupt && directory.error().code != Code::io) return directory.error();
-    table->broken_ = directory.error();
-    table->note_rest({0, 0, facts.portions.front().table, facts.portions.front().tokens});
+    const Error error = fail(directory.error().code, kit::text(table->name(), ": ", directory.error().detail));
+    if (error.code != Code::corrupt && error.code != Code::io) return error;
+    table->broken_ = error;
+    table->note_rest({0, 0, facts.portions.front().table, facts.portions.front().tokens}, directory.error().detail);
     return table;
 }
 
@@ -81,60 +82,60 @@ std::string Table::name() const {
     return table_name(facts_.number);
 }
 
-Error Table::bad_at(std::uint64_t offset, const std::string& why) const {
-    return fail(Code::corrupt, kit::text(name(), " at offset ", offset, ": ", why));
+Error Table::with_place(std::uint64_t offset, const Error& error) const {
+    return fail(error.code, kit::text(name(), " at offset ", offset, ": ", error.detail));
 }
 
-/// Remembers where a read has failed, unless the cause is a passing one. Returns `error`.
-Error Table::note(Fault fault, Error error) const {
-    if (is_transient(error)) return error;
+/// Remembers where a read has failed, unless the cause is a passing one. Returns `error` with its place.
+Error Table::note(Fault fault, const Error& error) const {
+    if (is_transient(error)) return with_place(fault.offset, error);
+    fault.cause = error.detail;
     fault.is_corrupt = error.code == Code::corrupt;
     faults_.add(fault);
     if (fault.is_corrupt)
         mark_damaged();
     else
         read_failures_.fetch_add(1, std::memory_order_relaxed);
-    return error;
+    return with_place(fault.offset, error);
 }
 
 /// Marks everything from a block to the end of the file as corrupt, so that it is all repaired together.
-void Table::note_rest(const Fault& first) const {
+void Table::note_rest(const Fault& first, const std::string& cause) const {
     std::uint64_t end = 0;
     for (const Portion& portion : facts_.portions) {
         const std::uint64_t offset = std::exchange(end, end + portion.bytes);
         if (portion.table == first.table)
-            faults_.add({first.offset, end, portion.table, {first.tokens.first, portion.tokens.last}});
+            faults_.add({first.offset, end, portion.table, {first.tokens.first, portion.tokens.last}, true, cause});
         else if (portion.table > first.table)
-            faults_.add({offset, end, portion.table, portion.tokens});
+            faults_.add({offset, end, portion.table, portion.tokens, true, cause});
     }
     mark_damaged();
 }
 
 Result<void> Table::read(std::uint64_t offset, std::uint64_t bytes, Bytes& out) const {
-    if (auto done = file_->read(offset, static_cast<std::size_t>(bytes), out); !done)
-        return fail(done.error().code, kit::text(name(), " at offset ", offset, ": ", done.error().detail));
-    if (out.size() != bytes) return bad_at(offset, "unexpected end of file");
+    if (auto done = file_->read(offset, static_cast<std::size_t>(bytes), out); !done) return done;
+    if (out.size() != bytes) return fail(Code::corrupt, "unexpected end of file");
     return {};
 }
 
 Result<Directory> Table::read_directory(std::uint64_t& bytes_read) const {
     if (facts_.file_bytes < footer_bytes || file_->size() < facts_.file_bytes)
-        return bad_at(
-            0, kit::text("the file has ", file_->size(), " bytes, but the manifest records ", facts_.file_bytes));
+        return fail(Code::corrupt,
+                    kit::text("the file has ", file_->size(), " bytes, but the manifest records ", facts_.file_bytes));
     const std::uint64_t room = facts_.file_bytes - footer_bytes;
     Bytes bytes;
     if (auto done = read(room, footer_bytes, bytes); !done) return done.error();
-    const auto footer = decode_footer(bytes, name());
+    const auto footer = decode_footer(bytes);
     if (!footer) return footer.error();
-    if (footer->directory != seed_.directory) return bad_at(room, "the file belongs to another data directory");
+    if (footer->directory != seed_.directory) return fail(Code::corrupt, "the file belongs to another data directory");
     const BlockPlace place = footer->sections;
     if (place.offset > room || place.bytes > room - place.offset)
-        return bad_at(place.offset, "a block extends beyond the end of the file");
+        return fail(Code::corrupt, "a block extends beyond the end of the file");
     if (auto done = read(place.offset, place.bytes, bytes); !done) return done.error();
     const auto raw = open_block(bytes, seed_.value(place.offset));
-    if (!raw) return bad_at(place.offset, "directory: " + raw.error().detail);
+    if (!raw) return fail(Code::corrupt, "directory: " + raw.error().detail);
     auto directory = decode_directory(*raw, facts_.portions);
-    if (!directory) return bad_at(place.offset, "malformed directory");
+    if (!directory) return fail(Code::corrupt, "malformed directory");
     bytes_read = footer_bytes + place.bytes;
     return std::move(*directory);
 }
@@ -146,11 +147,11 @@ Result<std::uint64_t> Table::verify_ends() const {
 }
 
 /// Remembers that an index cannot be read. If the file ends before it, the later sections are gone too.
-Error Table::note(const Section& section, Error error) const {
+Error Table::note(const Section& section, const Error& error) const {
     Bytes byte;
     const std::uint64_t end = section.index.offset + section.index.bytes;
-    if (file_->read(end - 1, 1, byte) && byte.empty()) note_rest(fault_of(section));
-    return note(fault_of(section), std::move(error));
+    if (file_->read(end - 1, 1, byte) && byte.empty()) note_rest(fault_of(section), error.detail);
+    return note(fault_of(section), error);
 }
 
 Result<IndexPtr> Table::read_index(const Section& section, Reach reach) const {
@@ -163,9 +164,9 @@ Result<IndexPtr> Table::read_index(const Section& section, Reach reach) const {
         return IndexPtr();
     }
     const auto raw = open_block(sealed, seed_.value(place.offset));
-    if (!raw) return bad_at(place.offset, "index: " + raw.error().detail);
+    if (!raw) return fail(Code::corrupt, "index: " + raw.error().detail);
     IndexPtr index = decode_section_index(*raw, section);
-    if (index == nullptr) return bad_at(place.offset, "malformed index");
+    if (index == nullptr) return fail(Code::corrupt, "malformed index");
     return index;
 }
 
@@ -278,21 +279,22 @@ Result<BlockPtr> Table::read_block(const SectionIndex& index, std::size_t i, Rea
 Result<void> Table::read_sealed(const SectionIndex& index, std::size_t from, std::size_t to, Bytes& out) const {
     const BlockPlace first = index.place(from), last = index.place(to);
     auto done = read(first.offset, last.offset + last.bytes - first.offset, out);
-    if (done || from != to) return done;
+    if (done) return done;
+    if (from != to) return with_place(first.offset, done.error());
     // Only the end of the file makes a read fail as corrupt.
-    if (done.error().code == Code::corrupt) note_rest(fault_of(index, from));
+    if (done.error().code == Code::corrupt) note_rest(fault_of(index, from), done.error().detail);
     return note(fault_of(index, from), done.error());
 }
 
 Result<Bytes> Table::unseal(const SectionIndex& index, std::size_t i, View sealed) const {
     const std::uint64_t offset = index.place(i).offset;
     auto raw = open_block(sealed, seed_.value(offset));
-    if (!raw) return note(fault_of(index, i), bad_at(offset, raw.error().detail));
+    if (!raw) return note(fault_of(index, i), fail(Code::corrupt, raw.error().detail));
     return raw;
 }
 
 Error Table::malformed(const SectionIndex& index, std::size_t i) const {
-    return note(fault_of(index, i), bad_at(index.place(i).offset, "malformed block"));
+    return note(fault_of(index, i), fail(Code::corrupt, "malformed block"));
 }
 
 }  // namespace ashlar::lsm

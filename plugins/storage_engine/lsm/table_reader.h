@@ -110,10 +110,10 @@ private:
     const Portion* locate(const EntryKey& key, std::size_t& section) const;
     Result<IndexPtr> read_index(const Section& section, Reach reach) const;
     Result<void> read(std::uint64_t offset, std::uint64_t bytes, Bytes& out) const;
-    Error bad_at(std::uint64_t offset, const std::string& why) const;
-    Error note(Fault fault, Error error) const;
-    Error note(const Section& section, Error error) const;
-    void note_rest(const Fault& first) const;
+    Error with_place(std::uint64_t offset, const Error& error) const;
+    Error note(Fault fault, const Error& error) const;
+    Error note(const Section& section, const Error& error) const;
+    void note_rest(const Fault& first, const std::string& cause) const;
 
     TableFacts facts_;
     std::vector<TableId> tables_;  ///< of the portions, close together for a quick search

@@ -89,6 +89,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         }
     if (const IndexPtr decoded = decode_section_index(bytes, {0, TableId{1}, TokenRange{}, 100, {size * 16 + 100, 20}}))
         expect(decoded->place(0).offset >= 100);
-    (void)decode_footer(bytes, "table").has_value();
+    (void)decode_footer(bytes).has_value();
     return 0;
 }

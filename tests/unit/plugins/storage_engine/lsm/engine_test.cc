@@ -252,6 +252,8 @@ TEST_F(LsmTest, ADamagedTableIsSetAsideAndHealedByRetiringItsRange) {
     ASSERT_TRUE(fine(scrub->finish()));
     ASSERT_EQ(scrub->bad.size(), 1u);
     EXPECT_EQ(scrub->bad[0].file, table);
+    EXPECT_EQ(scrub->bad[0].detail, "block checksum mismatch");
+    EXPECT_EQ(engine->bad_blocks().at(0).detail, scrub->bad[0].detail);
     fill(4000, 'b');
     maintain();
     EXPECT_EQ(fact("damaged_tables"), 1) << "the rest went on without it";
