@@ -115,6 +115,16 @@ TEST_F(PodScaling, DecommissionsTheHighestNumbersInOnePlan) {
     EXPECT_EQ(member_names(next().nodes), std::vector<std::string>{"db-3"});
 }
 
+TEST_F(PodScaling, DoesNotShrinkBesideAMemberThatHasJustFallenSilent) {
+    begin(6, "ample", 3);
+    nodes()[1].heard_ms_ago = 3000;
+    const auto held = next();
+    EXPECT_EQ(held.kind, Kind::none);
+    EXPECT_EQ(held.sentence, "not scaling down until db-1 responds");
+    nodes()[1].heard_ms_ago = 900;
+    EXPECT_EQ(next().kind, Kind::decommission);
+}
+
 TEST_F(PodScaling, DoesNotShrinkUnlessEverythingIsCalm) {
     const std::function<void()> troubles[] = {
         [&] { nodes()[0].state = "down"; },     [&] { nodes()[0].hints_owed = 1; },
