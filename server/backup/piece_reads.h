@@ -20,7 +20,7 @@ class PieceReads {
 public:
     static constexpr std::size_t running_max = 16, waiting_max = 256;
     /// Each transfer keeps about this rate under any pressure.
-    static constexpr std::uint64_t bytes_per_second_min = 16 << 20;
+    static constexpr std::uint64_t bytes_per_second_min = 8 << 20;
 
     struct Piece {
         std::string path;
