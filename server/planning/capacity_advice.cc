@@ -123,8 +123,8 @@ public:
     CapacityAdvice advice() {
         if (recent_.empty()) conclude(State::blocked, "no advice yet: this node has just started");
         if (recent_.empty()) return std::move(out_);
-        const bool is_decided =
-            has_changed() || is_moving() || is_blocked() || is_short() || is_uneven() || is_slow() || is_ample();
+        const bool is_decided = has_changed() || is_moving() || is_blocked() || is_short() || is_stalled() ||
+                                is_uneven() || is_slow() || is_ample();
         if (!is_decided)
             conclude(State::steady,
                      kit::text(nodes_text(have_), have_ == 1 ? " is" : " are", " enough: ", need_.use(now_)));
@@ -296,6 +296,19 @@ private:
         return conclude(State::lacking, kit::text(advise_growth(lack), ". ", then));
     }
 
+    bool is_stalled() {
+        const auto node = std::ranges::find_if(group_.nodes, &CapacityNode::is_stalled_by_one_key);
+        if (node == group_.nodes.end()) return false;
+        // The hot key is found by counting requests, so it is not necessarily the key that receives the most bytes.
+        return conclude(
+            State::uneven,
+            kit::text(node->name, " is delaying writes because compaction cannot keep up with one key: ",
+                      "adding nodes or rebalancing would not help",
+                      node->hot_key.empty() ? ""
+                                            : kit::text(". Its busiest ", node->is_group_hot ? "key group" : "key",
+                                                        " is ", node->hot_key)));
+    }
+
     bool is_uneven() {
         if (group_.nodes.size() < 2) return false;
         // A target can still be exceeded here, but only because of a hot key.
@@ -338,16 +351,21 @@ private:
                                   ". Run `ashlar slow` to see where the time goes"));
     }
 
+    /// Returns the smallest permitted size that would keep this load safely below all targets.
+    std::uint32_t smallest_for(const CapacitySample& load) const {
+        return std::max(in_steps(need_.after_removal(load)), least_);
+    }
+
     /// Returns the size that is known to suffice for this load.
     std::uint32_t enough_for(const CapacitySample& load) const {
         if (load.backlog_percent > backlog_most_percent) return have_;
         const auto& harmful = history_.before_harmful_removal();
         const bool would_hurt = harmful && load.requests * 100 > harmful->sample.requests * fallen_traffic_percent;
-        return std::max({in_steps(need_.after_removal(load)), least_, would_hurt ? harmful->have : 0});
+        return std::max(smallest_for(load), would_hurt ? harmful->have : 0);
     }
 
     bool is_ample() {
-        if (std::max(in_steps(need_.after_removal(now_)), least_) >= have_) return false;
+        if (smallest_for(now_) >= have_) return false;
         for (const CapacityNode& node : group_.nodes)
             if (const char* why = obstacle_to_shrinking(node))
                 return conclude(State::blocked, kit::text("no advice: ", node.name, why));

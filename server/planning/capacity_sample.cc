@@ -41,9 +41,10 @@ CapacitySample sum_nodes(std::span<const SampledNode> nodes, std::uint32_t units
         out.disk_reads += use.disk_reads;
         out.disk_load_milli += disks.emplace_back(disk_utilisation(use)) * weight;
         out.disk_active_milli += fraction(use.disk_active_milli) * weight;
-        out.slowed_milli += use.slowdown_percent != 0 ? 1000 * weight : 0;
+        // More nodes could not share the writes to a single key.
+        out.slowed_milli += use.slowdown_percent != 0 && !use.has_hot_writes ? 1000 * weight : 0;
         out.backlog_percent = std::max<std::uint64_t>(out.backlog_percent, use.backlog_percent);
-        if (entry->disk_free_bytes == 0) continue;
+        if (!entry->reports_free_space()) continue;
         out.data_bytes += entry->data_bytes;
         out.disk_bytes += entry->data_bytes + node.disk_free_bytes;
     }

@@ -119,6 +119,7 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
         node.data_bytes = entry->data_bytes;
         node.is_refilled = entry->refilling_milli != 0;
         node.has_damaged_file = entry->has(wire::Alarm::damaged_file);
+        node.is_stalled_by_one_key = entry->resources.slowdown_percent != 0 && entry->resources.has_hot_writes;
         node.is_writable = entry->disk != wire::DiskRoom::none && !entry->has(wire::Alarm::disk_hangs);
         node.hot_key = hot_key_of(*entry);
         const auto hot = std::ranges::find(agreed().tables, entry->hot_key.table, &port::Table::id);

@@ -68,7 +68,7 @@ std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const balance::RingEdit& e
         const wire::RosterEntry* entry = parts_.members.entry(node);
         if (entry == nullptr) return;
         snapshot.data_bytes = entry->data_bytes;
-        if (entry->disk_free_bytes != 0)
+        if (entry->reports_free_space())
             snapshot.disk = {node, entry->data_bytes, entry->data_bytes + shared.free_bytes(*entry)};
     };
     for (const Member& member : agreed().ring.members) add(member.node);

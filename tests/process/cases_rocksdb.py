@@ -4,6 +4,7 @@ import contextlib
 import glob
 import json
 import os
+import re
 import shutil
 import time
 import unittest
@@ -217,6 +218,8 @@ class CapacityAdvice(Case):
 
     def test_rejected_writes_to_one_key_call_for_no_nodes(self):
         wait_until("the advice to be withdrawn", lambda: self.writes_are_rejected(b"hot") and not self.needs_nodes_for_compaction())
+        wait_until("the advice to name the key", lambda: all(self.writes_are_rejected(b"hot") for _ in range(100))
+                   and re.search(b"cannot keep up with one key.*'hot' in table default", Cli(self.daemon)("cluster", "advice").stdout))
 
     def test_a_compaction_that_fails_on_a_damaged_file_calls_for_no_nodes(self):
         for path in tables_of(self.daemon):

@@ -182,9 +182,9 @@ void Node::Components::publish_utilisation(Instant now, const port::BusyMeasured
     self.requests = static_cast<std::uint32_t>((served - std::exchange(served_before, served)) * 1'000'000 /
                                                static_cast<std::uint64_t>(std::max<std::int64_t>(passed.us, 1)));
     self.resources = busy.resources;
-    // A slowdown limits nothing while nobody writes, and more nodes could not share the writes to a single key.
-    const bool has_hot_writes = catalogue.loads().take_has_hot_writes();
-    if (!commits.take_has_held_back() || has_hot_writes) self.resources.slowdown_percent = 0;
+    self.resources.has_hot_writes = catalogue.loads().take_has_hot_writes();
+    // A slowdown limits nothing while nobody writes.
+    if (!commits.take_has_held_back()) self.resources.slowdown_percent = 0;
     if (busy.clients != nullptr) self.clients = *busy.clients;
 }
 
@@ -238,10 +238,7 @@ void Node::Components::note_disk(const EngineStats& stats) {
     // Data that is only in the commit log is not in any SSTable yet, so both sizes count.
     self.data_bytes = stats.disk_bytes + stats.log_bytes;
     const EngineFigures figures = parts.engine->figures();
-    EngineHealth health;
-    if (!stats.writable) parts.engine->health(health);
-    // Zero would mean that the engine does not report the free space.
-    self.disk_free_bytes = std::max<std::uint64_t>(figures.disk_free_bytes, health.is_disk_full ? 1 : 0);
+    self.disk_free_bytes = figures.disk_free_bytes;
     if (figures.disk_nearly_full && stats.writable) self.disk = wire::DiskRoom::little;
 }
 

@@ -296,6 +296,7 @@ void roster_fields(Io& io, E& e) {
         io.u32(e.resources.backlog_percent);
         io.u32(e.resources.slowdown_percent);
         io.u32(e.resources.memory_milli);
+        io.flag(e.resources.has_hot_writes);
     } else {
         io.lacks(e.resources);
     }

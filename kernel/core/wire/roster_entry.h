@@ -98,6 +98,7 @@ enum class Alarm : std::uint32_t {
     connections_full = 4,  ///< New clients are being refused because of limits.connections.
     delays_writes = 8,     ///< Writes are slowed down until flushes and compactions catch up.
     damaged_file = 16,     ///< A data file that is in use has a corrupt block.
+    disk_full = 32,        ///< Writes are rejected for lack of disk space.
 };
 /// From this protocol on, nodes report their use of resources other than the processor.
 inline constexpr std::uint8_t protocol_of_resources = 18;
@@ -111,6 +112,7 @@ struct ResourceUse {
     std::uint32_t backlog_percent = 0;    ///< See EngineHealth::maintenance_backlog_percent.
     std::uint32_t slowdown_percent = 0;   ///< See EngineHealth::write_slowdown_percent.
     std::uint32_t memory_milli = 0;       ///< See EngineHealth::memory_used_milli.
+    bool has_hot_writes = false;          ///< Most of the written bytes went to a single key.
     bool operator==(const ResourceUse&) const = default;
 };
 /// A node's description of itself. Only that node writes it, and all others pass it on.
@@ -177,6 +179,8 @@ struct RosterEntry {
     ResourceUse resources;
 
     bool has(Alarm alarm) const { return (alarms & static_cast<std::uint32_t>(alarm)) != 0; }
+    /// Distinguishes a disk without any free space from a storage engine that does not report the figure.
+    bool reports_free_space() const { return disk_free_bytes != 0 || has(Alarm::disk_full); }
 };
 
 }  // namespace ashlar::wire

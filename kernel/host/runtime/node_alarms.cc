@@ -59,11 +59,13 @@ void NodeAlarms::check() {
     if (delays && !self_.has(wire::Alarm::delays_writes))
         log_.write(LogLevel::warn, kit::text("writes are being delayed until flushes and compactions catch up: ",
                                              is_damaged ? "a damaged data file may prevent that, so run `ashlar scrub`"
-                                                        : "write less, or add nodes or faster disks"));
+                                                        : "write less, use faster disks, or see whether "
+                                                          "`ashlar cluster advice` calls for more nodes"));
     if (!delays && self_.has(wire::Alarm::delays_writes)) log_.write(LogLevel::info, "writes are no longer delayed");
     self_.alarms = alarm_bit(wire::Alarm::reported, true) | alarm_bit(wire::Alarm::disk_hangs, hangs) |
                    alarm_bit(wire::Alarm::connections_full, refuses_clients()) |
-                   alarm_bit(wire::Alarm::delays_writes, delays) | alarm_bit(wire::Alarm::damaged_file, is_damaged);
+                   alarm_bit(wire::Alarm::delays_writes, delays) | alarm_bit(wire::Alarm::damaged_file, is_damaged) |
+                   alarm_bit(wire::Alarm::disk_full, health.is_disk_full);
     timer_.after(seconds(1), [this] { check(); });
 }
 

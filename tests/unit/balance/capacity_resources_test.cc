@@ -98,6 +98,20 @@ TEST(ScarcestResource, IdleProcessorsAreNoEvidenceThatFewerDisksWouldSuffice) {
     expect_size(east, AdviceState::ample, 3);
 }
 
+TEST(ScarcestResource, DelayedWritesToOneKeyAreExplainedAndChangeNoSize) {
+    AdvisedGroup east = idle_nodes(4);
+    east.resources.slowdown_percent = 100;
+    east.resources.has_hot_writes = true;
+    east.at(2).is_stalled_by_one_key = true;
+    EXPECT_EQ(east.most_wanted_in(hours(1)), 4u);
+    const std::string sentence =
+        "n2 is delaying writes because compaction cannot keep up with one key: adding nodes or rebalancing would not "
+        "help";
+    expect(east, AdviceState::uneven, sentence);
+    east.at(2).hot_key = "'cart:7' in table orders";
+    expect(east, AdviceState::uneven, sentence + ". Its busiest key is 'cart:7' in table orders");
+}
+
 TEST(ScarcestResource, DelayedWritesAddNodesAndABacklogPreventsShrinking) {
     AdvisedGroup east = idle_nodes(4);
     east.resources.backlog_percent = 60;
