@@ -33,7 +33,7 @@ struct CapacityNode {
     bool is_suspect = false;
     bool has_damaged_file = false;
     bool is_stalled_by_one_key = false;  ///< Compaction cannot keep up with the writes to a single key.
-    bool is_writable = true;  ///< False if the node rejects writes or its disk hangs.
+    bool is_writable = true;             ///< False if the node rejects writes or its disk hangs.
 };
 
 struct CapacityGroup {
