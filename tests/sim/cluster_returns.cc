@@ -12,6 +12,9 @@ constexpr Duration stopped_within = seconds(10);
 constexpr Duration back_within = seconds(30);
 /// The time in which the restarted nodes learn from all other nodes whether hints are waiting for them.
 constexpr Duration asked_within = seconds(1);
+/// How much longer they may take to discover the other nodes with the gossip of a large cluster. Seeds receive no
+/// digest there, so two nodes that meet each other first depend on being contacted.
+constexpr Duration discovered_within = seconds(3);
 /// A read that takes this long may give up on the only up-to-date replica and use the two restarted replicas instead,
 /// so its result is not checked.
 constexpr Duration patience = port::Limits{}.speculative_read_after;
@@ -66,6 +69,14 @@ void Cluster::let_two_return() {
     agenda_.run(agenda_.now() + back_within, [&all] { return all(true); });
     if (!all(true)) return complain("two nodes do not start again");
     agenda_.run(agenda_.now() + asked_within);
+    if (keeper.gossips_large()) {
+        const auto know_all = [&] {
+            return std::ranges::all_of(serving(), [&](const Post* post) {
+                return away[0]->has_discovered(*post->machine) && away[1]->has_discovered(*post->machine);
+            });
+        };
+        agenda_.run(agenda_.now() + discovered_within, know_all);
+    }
     // Read each key only once, because read repair would hide the problem from a second read.
     for (std::size_t i = 0; i < owned.size() && !wrong(); ++i) read_behind(*away[i % 2], owned[i]);
     network_->lose_hints(false);

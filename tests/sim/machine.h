@@ -265,6 +265,9 @@ public:
     NodeId node_id() const override { return self_.node; }
     std::uint8_t protocol() const override { return seat_.protocol; }
     bool joins() const { return seat_.joins; }
+    bool gossips_large() const { return seat_.gossips_large; }
+    /// Whether the node is up and has received the gossip entry of `other` since it started.
+    bool has_discovered(const Machine& other) const;
     std::size_t place() const { return place_; }
     const std::string& datacentre() const { return seat_.datacentre; }
     const std::string& name() const { return seat_.name; }

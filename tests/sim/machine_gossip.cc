@@ -6,6 +6,10 @@
 
 namespace ashlar::sim {
 
+bool Machine::has_discovered(const Machine& other) const {
+    return up() && node_->peers().members.entry(other.node_id()) != nullptr;
+}
+
 void Machine::audit_gossip(bool ends_turn) {
     if (!seat_.gossips_large) return;
     const member::Members& members = node_->peers().members;
