@@ -50,6 +50,9 @@ void Cluster::heal() {
     town_->closed = true;
     network_->heal();
     for (auto& post : posts_) post->machine->heal();
+    // A rolled-back disk has forgotten its votes, and the only member that can tell may still be down.
+    const auto down = std::ranges::count_if(posts_, [](const auto& post) { return !post->machine->up(); });
+    posts_[unlucky_]->machine->await_witnesses(down > 1);
     Instant awake = agenda_.now();
     for (auto& post : posts_) awake = std::max(awake, post->machine->paused_until());
     agenda_.run(awake + seconds(8));
@@ -61,6 +64,7 @@ void Cluster::heal() {
             post->machine->crash(static_cast<Loss>(random_.below(3)));
     }
     agenda_.run(agenda_.now() + seconds(2));
+    posts_[unlucky_]->machine->await_witnesses(false);
     start_all();
     quiet_since_ = agenda_.now();
     if (wrong() || !settle()) return;

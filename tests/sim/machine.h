@@ -194,6 +194,8 @@ public:
     void roll_back();
     /// The same for the folder "engine" or "node" alone, while the machine is down.
     void roll_back_folder(const std::string& folder);
+    /// While this is set, the node does not start from a rolled-back disk, even if the faults have ended.
+    void await_witnesses(bool awaits) { awaits_witnesses_ = awaits; }
     /// Somewhere in a table file a bit, or a whole block, is not what was written. False: there is no such file.
     bool rot();
     /// Its engine drops the token of a key, and the node is not told. False: the key had no value here.
@@ -412,6 +414,7 @@ private:
     std::uint64_t begun_ = 0;  ///< lives
     std::uint64_t image_begun_ = 0;
     bool is_set_back_ = false;
+    bool awaits_witnesses_ = false;
     bool has_old_folder_ = false;
     bool healed_ = false;
     bool full_ = false;
