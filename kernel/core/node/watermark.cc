@@ -79,13 +79,16 @@ bool is_ahead_of(const Watermark& watermark, const ledger::State& state) {
            watermark.counter > (state.clean ? state.counter_used : state.counter_lease);
 }
 
-/// Reconstructs the record of a start that wrote no watermark, as under releases before 0.12.0. After a crash, such a
-/// start reserved the next `block` version counters in one step. A member that reports a reservation ending inside that
-/// block must therefore have heard it from another copy of this disk.
+/// Reconstructs the record of a start that wrote no watermark, because it was interrupted or ran a release before
+/// 0.12.0. After a crash, such a start reserved the next `block` version counters in one step. A member that reports a
+/// reservation ending inside that block must therefore have heard it from another copy of this disk.
 UnconfirmedStart unrecorded_start(const Watermark& last, const ledger::State& state, std::uint64_t block) {
     const std::uint32_t known = state.known_life();
     if (last.is_final || last.lease == 0 || last.life == state.life() || known > last.life) return {};
-    UnconfirmedStart start{last.written, known, known, last.lease, std::min(last.lease + block, state.counter_lease)};
+    // The watermark can lag behind the lease. Starts add whole blocks, so this disk may have reserved the remainder
+    // before them, and members may know of that.
+    const std::uint64_t lease = last.lease + (std::max(state.counter_lease, last.lease) - last.lease) % block;
+    UnconfirmedStart start{last.written, known, known, lease, std::min(last.lease + block, state.counter_lease)};
     for (const Member& member : state.agreed.members())
         if (member.node != state.node) start.unheard.push_back(member.node);
     return start;

@@ -104,6 +104,22 @@ TEST_F(Watermarks, ARollbackIsDetectedFromVersionCountersEvenIfTheLastStartWrote
     EXPECT_FALSE(files_.last_run(state_)->start.has_skipped(life, 101)) << "the members answered that start";
 }
 
+TEST_F(Watermarks, InterruptedStartsDoNotMakeTheLastLeaseLookSkipped) {
+    state_.counter_lease = 100;
+    state_.agreed.ring.members.emplace_back().node = NodeId{state_.node.value + 1};
+    const std::uint32_t life = state_.life();
+    files_.begin(state_, *stage_.engine, last_.written);
+    state_.counter_lease = 105;  // The node crashes before its watermark has this lease.
+    state_.known_as = life;
+    for (int starts = 1; starts <= 2; ++starts) {
+        ++state_.incarnation;
+        state_.counter_lease += node::lease_block;
+        const node::UnconfirmedStart start = files_.last_run(state_)->start;
+        for (const std::uint64_t announced : {101u, 105u}) EXPECT_FALSE(start.has_skipped(life, announced)) << starts;
+        EXPECT_TRUE(start.has_skipped(life, 106)) << starts;
+    }
+}
+
 TEST_F(Watermarks, ADirectoryThatWasMarkedAsOutdatedIsRefusedUntilTheOperatorAcceptsIt) {
     ASSERT_TRUE(files_.write_both(last_));
     ASSERT_TRUE(files_.mark_outdated());
