@@ -306,7 +306,10 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
             overtake(span, overtaken, !wanted.dead.empty());
     }
     drop_unused(move, steps);
-    if (move.former.size() > (may_overtake ? port::RingMove::former_max : port::RingMove::former_max_before_5))
+    // Only a force-removal may add the last ring, because the rebalancing cannot catch up while a dead node is in it.
+    const bool leaves_room = wanted.dead.empty() && move.former.size() > overtaken;
+    const std::size_t former_max = port::RingMove::former_max - (leaves_room ? 1 : 0);
+    if (move.former.size() > (may_overtake ? former_max : port::RingMove::former_max_before_5))
         return fail(Code::conflict,
                     kit::text("partitions are still moving from ", move.former.size() - 1,
                               " earlier rings: wait for rebalancing to catch up (`ashlar cluster status`)"));

@@ -53,5 +53,21 @@ TEST(RingPlan, ALeavingNodeThatIsAddedAgainStopsLeaving) {
     EXPECT_TRUE(state.move.leaving.empty());
 }
 
+TEST(RingPlan, ADeadNodeCanBeRemovedWhenNoOtherPlanFits) {
+    ledger::Agreed state = moving_to(ring_of(0, {1, 2, 3, 4, 5}));
+    for (std::uint64_t plan = 11;; ++plan) {
+        ASSERT_LT(plan, 30u) << "the number of earlier rings must be limited";
+        // One more range reaches the target ring, so the next plan has to keep that ring.
+        const auto target = static_cast<std::uint32_t>(state.move.former.size());
+        state.move.spans.push_back(port::RingSpan{plan, target, port::MoveStage::stable, state.ring.epoch});
+        ledger::Agreed next = state;
+        if (!begin_move(next, WantedRing{ring_of(0, {1, 2, 3, 4, plan}), {}, {}, plan}, true)) break;
+        state = next;
+    }
+    ASSERT_TRUE(begin_move(state, WantedRing{ring_of(0, {1, 2, 3}), {}, {NodeId{4}}, 31}, true));
+    EXPECT_EQ(state.move.former.size(), port::RingMove::former_max);
+    EXPECT_EQ(state.move.dead, std::vector{NodeId{4}});
+}
+
 }  // namespace
 }  // namespace ashlar::balance
