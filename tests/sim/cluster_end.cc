@@ -50,7 +50,7 @@ void Cluster::heal() {
     town_->closed = true;
     network_->heal();
     for (auto& post : posts_) post->machine->heal();
-    // A rolled-back disk has forgotten its votes, and the only member that can tell may still be down.
+    // A rolled-back node has forgotten its votes. If another node is down too, that one may be the only witness.
     const auto down = std::ranges::count_if(posts_, [](const auto& post) { return !post->machine->up(); });
     posts_[unlucky_]->machine->await_witnesses(down > 1);
     Instant awake = agenda_.now();
