@@ -312,7 +312,9 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
     if (move.former.size() > (may_overtake ? former_max : port::RingMove::former_max_before_5))
         return fail(Code::conflict,
                     kit::text("partitions are still moving from ", move.former.size() - 1,
-                              " earlier rings: wait for rebalancing to catch up (`ashlar cluster status`)"));
+                              " earlier rings: wait for rebalancing to catch up (`ashlar cluster status`). If it "
+                              "waits for a dead node that cannot be force-removed, start an empty node with the same "
+                              "name"));
     for (const auto& [id, replication] : wanted.replication) {
         const auto table = std::ranges::find(state.tables, id, &port::Table::id);
         if (table == state.tables.end()) return fail(Code::not_found, kit::text("there is no table ", id.value));
