@@ -191,6 +191,11 @@ Verdict verdict_of(const node::Facts& facts, const RefusedRequests& refused, con
         out.sentence = "no requests can be served: this node has not joined a ring yet";
         return out;
     }
+    if (!facts.serves_requests) {
+        out.health = Health::refusing;
+        out.sentence = "this node has stopped serving requests, and its view of the other nodes may be out of date";
+        return out;
+    }
     const std::string levels_refused = refusals(refused);
     if (!refused.tables.empty()) {
         out.health = Health::refusing;

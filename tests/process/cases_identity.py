@@ -11,7 +11,7 @@ import unittest
 
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
-from harness import PATIENCE_S, READY, UNHURRIED, Workspace, wait_until
+from harness import PATIENCE_S, READY, UNHURRIED, Cli, Workspace, wait_until
 from traffic import ALL, TWO, Traffic, lost, make_sure, value_of
 
 # With these settings, a node that restarts with an empty data directory replaces its old ID after two seconds, and failures are
@@ -174,6 +174,9 @@ class OlderCopy(unittest.TestCase):
         self.cluster.restart(2)
         self.cluster.restart(0)
         wait_until("it stops serving", lambda: "has stopped serving" in (self.cluster.status(2).problem or ""))
+        status = Cli(self.cluster.daemons[2])("status")
+        self.assertEqual(status.returncode, 1)
+        self.assertIn(b"Unhealthy: this node has stopped serving", status.stdout)
         wait_until("the mark", lambda: os.path.exists(os.path.join(self.data, "watermark.outdated")))
         self.cluster.terminate(0)
         self.cluster.terminate(2)

@@ -44,6 +44,15 @@ TEST(ClusterHealth, IsGoodOnlyWhileEveryNodeReachesEveryOther) {
     EXPECT_EQ(verdict(nodes).health, Health::good) << "a node that only waits serves nobody";
 }
 
+TEST(ClusterHealth, ANodeThatHasStoppedServingDoesNotReportAvailability) {
+    node::Facts facts;
+    facts.epoch = Epoch{1};
+    facts.serves_requests = false;
+    const Verdict out = verdict_of(facts, {}, {member("n1"), member("n2"), member("n3")}, {});
+    EXPECT_EQ(out.health, Health::refusing);
+    EXPECT_TRUE(out.sentence.starts_with("this node has stopped serving requests")) << out.sentence;
+}
+
 TEST(ClusterHealth, ANodeWithMismatchedPluginsIsReportedWithTheMismatchAndNotAsDown) {
     std::vector<NodeStatus> nodes{member("n1"), member("n2"), member("n3")};
     nodes[1].state = PeerState::suspect;  // A refused node is shown as suspect.
