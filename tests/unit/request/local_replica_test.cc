@@ -94,6 +94,9 @@ TEST_F(ReplicaRoom, ALargeEntryIsNotKeptForTheLoopWhileOthersUseUpTheBudget) {
     };
     auto other = replica.large_entries().claim(1'000);
     ASSERT_TRUE(other) << "one entry may exceed the budget";
+    EXPECT_EQ(read(), entry) << "that entry may belong to the same request";
+    const auto second = replica.large_entries().claim(1'000);
+    ASSERT_TRUE(second);
     EXPECT_TRUE(read().starts_with("failed: too many keys"));
     other->reset();
     EXPECT_EQ(read(), entry);

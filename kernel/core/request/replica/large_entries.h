@@ -5,6 +5,7 @@
 // ones.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -31,6 +32,9 @@ public:
     /// The last entry may exceed the budget, so that no entry is too large to be read at all.
     Result<Claim> claim(std::uint64_t bytes) const {
         if (bytes <= ordinary_bytes_) return Claim();
+        // No entry fills the budget by itself. A read may hold another replica's entry while it waits for the local
+        // one, and would otherwise be refused even on an idle node.
+        bytes = std::min(bytes, budget_bytes_ - 1);
         const std::uint64_t earlier = used_->fetch_add(bytes, std::memory_order_relaxed);
         Claim claim(nullptr, [used = used_, bytes](const void*) { used->fetch_sub(bytes, std::memory_order_relaxed); });
         if (earlier < budget_bytes_) return claim;
