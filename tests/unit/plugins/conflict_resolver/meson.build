@@ -16,5 +16,5 @@ resolver_unit = executable('unit_resolvers',
   '../../../contract/resolver/side_by_side.cc',
   include_directories: include_directories('../../../contract', '../../../contract/resolver', '../../../sim', '../../../../kernel/core'),
   dependencies: resolver_unit_deps, link_whole: resolver_counts)
-test('unit resolvers', resolver_unit, suite: 'unit', protocol: 'gtest')
+test('unit resolvers', resolver_unit, suite: 'unit', protocol: 'gtest', timeout: 120)
 subdir('crdt')

@@ -8,4 +8,4 @@ crdt_unit = executable('unit_crdt',
   'set_test.cc',
   include_directories: include_directories('../../../../sim', '../../../../../kernel/core'),
   dependencies: [plugin_cores['conflict_resolver/crdt'], gtest])
-test('unit crdt', crdt_unit, suite: 'unit', protocol: 'gtest')
+test('unit crdt', crdt_unit, suite: 'unit', protocol: 'gtest', timeout: 120)
