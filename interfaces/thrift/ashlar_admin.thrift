@@ -153,7 +153,7 @@ struct StatusResponse {
   5: string name
   6: i64 epoch
   7: i64 uptime_s
-  /** "forming" until there is a ring, then "serving" or "reads only: <reason>". */
+  /** "forming" until there is a ring, then "serving", "reads only: <reason>" or "not serving". */
   8: string state
   9: list<ashlar.RingMember> members
   /** The storage engine's statistics. Their names are in snake_case and include the unit. */

@@ -184,7 +184,7 @@ std::string because(const Causes& causes) {
 Verdict verdict_of(const node::Facts& facts, const RefusedRequests& refused, const std::vector<NodeStatus>& nodes,
                    const std::string& own) {
     Verdict out;
-    const Causes causes = causes_of(nodes, out);
+    const Causes causes = facts.serves_requests ? causes_of(nodes, out) : Causes{};
     if (!own.empty()) out.warn(own);
     if (facts.epoch.value == 0) {
         out.health = Health::refusing;

@@ -103,6 +103,7 @@ std::vector<std::string> addresses_of(const node::Node& node) {
 
 std::string state_of(const node::Facts& facts) {
     if (facts.epoch.value == 0) return "forming";
+    if (!facts.serves_requests) return "not serving";
     return facts.engine.writable ? "serving" : "reads only: " + facts.engine.why_not;
 }
 
@@ -326,7 +327,8 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     out.refused_tables = std::move(refused.tables);
     out.requests_in_flight = facts.requests_in_flight;
     out.serves_requests = facts.serves_requests;
-    out.capacity = at.modules->capacity->status();
+    // A node that has stopped serving ignores gossip, so it could advise replacing members that are healthy.
+    if (facts.serves_requests) out.capacity = at.modules->capacity->status();
     out.engine = std::move(facts.engine);
     const StorageEngine& engine = at.node->storage().engine;
     engine.health(out.engine_health);

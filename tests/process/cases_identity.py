@@ -177,6 +177,8 @@ class OlderCopy(unittest.TestCase):
         status = Cli(self.cluster.daemons[2])("status")
         self.assertEqual(status.returncode, 1)
         self.assertIn(b"Unhealthy: this node has stopped serving", status.stdout)
+        self.assertIn(b"node n3: not serving,", status.stdout)
+        self.assertNotIn(b"is down", status.stdout)
         wait_until("the mark", lambda: os.path.exists(os.path.join(self.data, "watermark.outdated")))
         self.cluster.terminate(0)
         self.cluster.terminate(2)
