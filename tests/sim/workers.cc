@@ -37,6 +37,7 @@ struct Worker {
     std::atomic<std::uint64_t>* at = nullptr;  ///< the seed under way, counted from 0, or idle
     std::uint64_t seen = idle;
     std::int64_t since = 0;
+    std::int64_t cpu_before_s = 0;  ///< The CPU time that the process had used when it began its current seed.
 };
 
 template <class T>
@@ -54,6 +55,14 @@ std::int64_t now_s() {
     timespec now{};
     clock_gettime(CLOCK_MONOTONIC, &now);
     return now.tv_sec;
+}
+
+/// Returns the CPU time that a process has used, or 0 if it cannot be read.
+std::int64_t cpu_s(pid_t pid) {
+    clockid_t clock{};
+    timespec used{};
+    if (clock_getcpuclockid(pid, &clock) == 0) clock_gettime(clock, &used);
+    return used.tv_sec;
 }
 
 class Crew {
@@ -136,8 +145,10 @@ private:
         if (at != worker.seen) {
             worker.seen = at;
             worker.since = now_s();
+            worker.cpu_before_s = cpu_s(worker.pid);
         }
-        bool stuck = at != idle && now_s() - worker.since > batch_.patience_s;
+        bool stuck = at != idle && (cpu_s(worker.pid) - worker.cpu_before_s > batch_.cpu_limit_s ||
+                                    now_s() - worker.since > batch_.elapsed_limit_s);
         if (stuck) kill(worker.pid, SIGKILL);
         int status = 0;
         if (waitpid(worker.pid, &status, stuck ? 0 : WNOHANG) != worker.pid) return;

@@ -17,7 +17,10 @@ struct Batch {
     Plan plan;  ///< of the first seed
     std::uint64_t seeds = 1;
     std::uint32_t jobs = 1;
-    std::uint32_t patience_s = 300;  ///< for one seed
+    /// The CPU time after which a seed counts as hung. Unlike elapsed time, it hardly depends on the machine's load.
+    std::uint32_t cpu_limit_s = 300;
+    /// The elapsed time after which a seed counts as hung. This stops a plugin that blocks and so uses no CPU time.
+    std::uint32_t elapsed_limit_s = 1800;
     std::uint32_t progress_every_s = 30;
 };
 

@@ -7,4 +7,4 @@ test('unit balance', executable('balance_test', 'capacity_advice_test.cc', 'capa
   'ring_changes_test.cc', 'ring_plan_test.cc', dependencies: balance_test_needs), suite: 'unit', protocol: 'gtest', timeout: 300)
 # These simulate a year of node replacements, and a node failure at every stage of a rebalancing.
 test('sim membership changes', executable('membership_changes_test', 'coming_and_going_test.cc', 'way_out_test.cc',
-  dependencies: balance_test_needs), suite: 'sim', protocol: 'gtest', timeout: 300, priority: 1)
+  dependencies: balance_test_needs), suite: 'sim', protocol: 'gtest', timeout: 1200, priority: 1)
