@@ -1,5 +1,6 @@
 """Summarises the `meson test` results of one run: lists the failures and their reasons, then prints "N passed, N failed"."""
 import collections
+import json
 import os
 import pathlib
 import re
@@ -21,6 +22,12 @@ def reason(suite: tree.Element, case: tree.Element) -> list[str]:
     return ["    " + line.lstrip("# ")[:1000] for line in lines[:REASON_LINES]]
 
 
+def timed_out_tests(junit_file: pathlib.Path) -> set[str]:
+    """Returns the tests that exceeded their time limit. Meson's JUnit file does not mark them as failed, so this reads its JSON log."""
+    with junit_file.with_suffix("").with_suffix(".json").open(encoding="utf-8") as log:
+        return {test["name"] for test in map(json.loads, log) if test["result"] == "TIMEOUT"}
+
+
 def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list[pathlib.Path]) -> int:
     """Prints the summary and returns the exit code. `broken` means that a suite exited with an error. Result files that are older
     than the file `begun` are ignored."""
@@ -39,7 +46,12 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
                 print(text[text.index("What failed:"):])
         for said in results.iter("system-out"):
             skip_reasons.update(re.findall(r"^(?:ok |1\.\.0 ).*?# SKIP (?!passed before)(.+)", said.text or "", re.MULTILINE))
+        timed_out = timed_out_tests(name)
+        failed += len(timed_out)
+        failures += [f"failed: {test} exceeded its time limit" for test in sorted(timed_out)]
         for suite, case in ((suite, case) for suite in results.iter("testsuite") for case in suite.findall("testcase")):
+            if case.get("name") in timed_out:
+                continue
             if case.find("failure") is not None or case.find("error") is not None:
                 failed += 1
                 failures += [f"failed: {case.get('classname')} {case.get('name')}", *reason(suite, case)]
