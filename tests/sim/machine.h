@@ -95,6 +95,7 @@ struct OwnedAnswer {
         port::Achieved achieved;
         std::vector<WallTime> expiries;  ///< of the values
         WallTime written{0};             ///< of the first value
+        wire::Reason reason{};           ///< The reason for the error, if there is one.
     };
     Kind kind = Kind::reply;
     One item;

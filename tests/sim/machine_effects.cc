@@ -22,6 +22,7 @@ OwnedAnswer::One own(const port::ReplyItem& item) {
     out.context = Bytes(item.context);
     if (item.failure != nullptr) {
         out.error = item.failure->error;
+        out.reason = item.failure->reason;
         out.retry_safe = item.failure->retry_safe;
         out.may_have_landed = item.failure->may_have_landed;
     }

@@ -38,6 +38,7 @@ private:
     // The end.
     void heal();
     void verify_all();
+    void verify_batch_reads();
     void verify_scan(bool reverse);
     void verify_stop();
     OwnedAnswer ask(OwnedOrder order);

@@ -35,6 +35,7 @@ void World::heal() {
     table_settled();
     verify_all();
     if (verdict_.complaint) return;
+    verify_batch_reads();
     verify_scan(false);
     verify_scan(true);
     if (verdict_.complaint) return;
@@ -58,6 +59,25 @@ void World::verify_all() {
             town_->show((extra ? watch_.prefix() : std::string("default/")) + order.item.key, answer.item.values,
                         invoked);
             if (!extra) last_shown_[order.item.key] = answer.item.values;
+        }
+    }
+}
+
+/// An idle node must not ask a client to retry a batch of one key, because the retry would find no more room.
+void World::verify_batch_reads() {
+    for (std::uint32_t i = 0; i < swarm_.all_keys() && !verdict_.complaint; ++i) {
+        OwnedOrder order;
+        order.call = port::Call::multi_get;
+        order.items.emplace_back().key = swarm_.key(i);
+        const Instant invoked = agenda_.now();
+        const OwnedAnswer answer = ask(order);
+        if (answer.kind != OwnedAnswer::Kind::reply || answer.items.size() != 1)
+            return complain("an idle node does not answer a multi_get: " + answer.failure.error.detail);
+        const OwnedAnswer::One& item = answer.items.front();
+        if (!item.error) {
+            town_->show("default/" + item.key, item.values, invoked);
+        } else if (item.reason != wire::Reason::response_too_large) {
+            complain("an idle node rejects the only key of a multi_get: " + item.error->detail);
         }
     }
 }
