@@ -209,7 +209,7 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
     }
     // A large result counts as several requests. The first of them takes the place of its operation, which now ends.
     const std::size_t weight = item.values.empty() ? 0 : std::max<std::size_t>(bytes / context_.limits.entry_bytes, 1);
-    // A node's only batch may exceed the limit, because a retry would find no more room. Its size is bounded above.
+    // A batch may exceed the limit while no other batch is in flight, because a retry might never find more room.
     if (weight > 1 && batches_.used() > 1 && !ops_.has_room(batch.table, weight - 1)) {
         kept.failure = failure_of(
             op, fail(Code::overloaded,
