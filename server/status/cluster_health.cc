@@ -184,6 +184,7 @@ std::string because(const Causes& causes) {
 Verdict verdict_of(const node::Facts& facts, const RefusedRequests& refused, const std::vector<NodeStatus>& nodes,
                    const std::string& own) {
     Verdict out;
+    // A node that has stopped serving ignores gossip, so it does not know which members are down.
     const Causes causes = facts.serves_requests ? causes_of(nodes, out) : Causes{};
     if (!own.empty()) out.warn(own);
     if (facts.epoch.value == 0) {

@@ -141,6 +141,29 @@ void cut_the_power_of_all_others(DiskStage& stage) {
     for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).crash(Loss::everything);
 }
 
+TEST(RolledBackReplica, ANodeThatHearsOfALaterIncarnationDoesNotStartAgainWhileTheOthersAreDown) {
+    DiskStage stage;
+    stage.put(0, "tea");
+    stage.stop_victim();
+    stage.victim().keep_image();
+    for (int start = 0; start < 3; ++start) {
+        stage.start_all();
+        stage.stop_victim();
+    }
+    stage.victim().roll_back();
+    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).pause(seconds(5));
+    stage.victim().start();
+    stage.wait(seconds(20));
+    ASSERT_TRUE(stage.victim_reports_an_outdated_copy());
+    ASSERT_FALSE(stage.victim().node()->facts().serves_requests);
+
+    cut_the_power_of_all_others(stage);
+    stage.victim().crash(Loss::everything);
+    stage.victim().start();
+    stage.wait(seconds(5));
+    EXPECT_FALSE(stage.victim().up());
+}
+
 void start_all_others(DiskStage& stage) {
     stage.wait(seconds(5));
     for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).start();

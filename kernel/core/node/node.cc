@@ -95,17 +95,19 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
     const Now told{now.steady, components.read_clock(now)};
     components.wall = told.wall;
     port::Turn turn{told, effects, components.stall};
+    const bool was_quarantined = components.quarantine.is_active();
     if (const auto& later = components.members.later_incarnations(); !later.empty()) {
         const std::uint32_t life =
             components.older_copy.superseding_incarnation(later, components.members.live_peers());
         if (life != 0) components.quarantine.enter_as_outdated_copy(life);
     }
-    if (components.older_copy.is_proven() && !components.quarantine.is_active()) {
+    if (components.older_copy.is_proven() && !components.quarantine.is_active())
         components.quarantine.enter(components.older_copy.refusal());
+    if (components.quarantine.is_active()) {
         // Mark the disk as outdated, so that the next start fails even if no member can detect the problem by then.
-        components.watermarks.mark_outdated(turn);
+        if (!was_quarantined) components.watermarks.mark_outdated(turn);
+        return components.quarantine.step(turn, event);
     }
-    if (components.quarantine.is_active()) return components.quarantine.step(turn, event);
     if (!components.begun) {
         components.begun = true;
         restore_hash_trees(components.parts, told.wall, components.catalogue, components.missing, components.forest);
