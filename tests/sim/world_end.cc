@@ -63,7 +63,7 @@ void World::verify_all() {
     }
 }
 
-/// An idle node must not ask a client to retry a batch of one key, because the retry would find no more room.
+/// An idle node must not ask a client to retry a batch of one key, because every retry would fail in the same way.
 void World::verify_batch_reads() {
     for (std::uint32_t i = 0; i < swarm_.all_keys() && !verdict_.complaint; ++i) {
         OwnedOrder order;

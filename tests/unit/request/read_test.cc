@@ -319,20 +319,26 @@ TEST(BatchMemory, ValuesThatWaitForTheRestOfTheirBatchCountAsRequestsInFlight) {
     EXPECT_TRUE(node.call(batch).ok());
 }
 
-TEST(BatchMemory, ManySiblingsMayExceedTheLimitOnlyWhileNoOtherBatchIsInFlight) {
+TEST(BatchMemory, OneBatchAtATimeMayExceedTheLimitWithManySiblings) {
     port::Limits limits;
     limits.requests_in_flight = 16;
     TestNode node(limits);
     for (char sibling = 'a'; sibling < 'a' + 20; ++sibling) ASSERT_TRUE(node.put("key", Bytes(9'000, sibling)).ok());
     node.engine->needs_disk = true;
     port::Request batch = TestNode::order_of(port::Call::multi_get, {});
-    const std::vector items(1, TestNode::order_of(port::Call::get, "key").item);
+    const std::vector items(2, TestNode::order_of(port::Call::get, "key").item);
     batch.items = items;
     const port::Ticket first = node.send(batch), second = node.send(batch);
-    for (int i = 0; i < 2; ++i) ASSERT_TRUE(node.run_one(port::WorkQueue::read));
-    EXPECT_EQ(node.take(first).value().items.at(0).error.value().code, Code::overloaded);
-    EXPECT_EQ(node.take(second).value().items.at(0).values.size(), 20u);
-    EXPECT_EQ(node.call(batch).items.at(0).values.size(), 20u) << "the retry of the first batch";
+    // The first key of each batch is read before the second key of either.
+    ASSERT_EQ(node.works.size(), 4u);
+    std::swap(node.works[1], node.works[2]);
+    for (int i = 0; i < 4; ++i) ASSERT_TRUE(node.run_one(port::WorkQueue::read));
+    const Answer oversized = node.take(first).value(), other = node.take(second).value();
+    EXPECT_EQ(oversized.items.at(0).values.size(), 20u) << "although another batch is in flight";
+    EXPECT_EQ(oversized.items.at(1).values.size(), 20u);
+    EXPECT_EQ(other.items.at(0).error.value().code, Code::overloaded);
+    EXPECT_EQ(other.items.at(1).values.size(), 20u) << "because the first batch has ended";
+    EXPECT_EQ(node.call(batch).items.at(0).values.size(), 20u) << "the retry of the second batch";
 }
 
 }  // namespace

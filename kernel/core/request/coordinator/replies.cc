@@ -209,12 +209,14 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
     }
     // A large result counts as several requests. The first of them takes the place of its operation, which now ends.
     const std::size_t weight = item.values.empty() ? 0 : std::max<std::size_t>(bytes / context_.limits.entry_bytes, 1);
-    // A batch may exceed the limit while no other batch is in flight, because a retry might never find more room.
-    if (weight > 1 && batches_.used() > 1 && !ops_.has_room(batch.table, weight - 1)) {
-        kept.failure = failure_of(
-            op, fail(Code::overloaded,
-                     "too many large values are being read at once (limits.requests_in_flight): retry later"));
-        return;
+    if (weight > 1 && !ops_.has_room(batch.table, weight - 1)) {
+        if (oversized_batch_ && oversized_batch_ != op.batch) {
+            kept.failure = failure_of(
+                op, fail(Code::overloaded,
+                         "too many large values are being read at once (limits.requests_in_flight): retry later"));
+            return;
+        }
+        oversized_batch_ = op.batch;
     }
     batch.bytes += bytes;
     kept.keep(item.values);
@@ -253,6 +255,7 @@ void Replies::send_batch(const port::Turn& turn, base::SlotId id) {
     if (batch.mirror) reply.mirror = &*batch.mirror;
     turn.effects.reply(batch.ticket, reply);
     if (batch.kept != 0) ops_.release_results(batch.table, batch.kept);
+    if (oversized_batch_ == id) oversized_batch_.reset();
     batches_.give_back(id);
 }
 

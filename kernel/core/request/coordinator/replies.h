@@ -86,6 +86,9 @@ private:
     ToBatch batch_{*this};
     ToOrigin origin_{*this};
     base::Slab<Batch> batches_;
+    /// The one batch whose results may exceed limits.requests_in_flight. Without this exception, a key with enough
+    /// siblings would be rejected on every retry.
+    std::optional<base::SlotId> oversized_batch_;
     std::vector<port::ReplyVersion> values_;
     Bytes reply_context_;
 };
