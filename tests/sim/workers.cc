@@ -2,6 +2,7 @@
 
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -10,6 +11,8 @@
 #include <atomic>
 #include <cstdio>
 #include <cstdlib>
+
+#include "kit/text.h"
 
 namespace ashlar::sim {
 namespace {
@@ -109,6 +112,7 @@ private:
             std::exit(2);
         }
         if (worker.pid != 0) return;
+        prctl(PR_SET_PDEATHSIG, SIGKILL);  // Without its parent, nothing would stop a worker that hangs.
         for (;;) {
             std::uint64_t mine = board_->next.fetch_add(1);
             if (mine >= batch_.seeds) break;
@@ -139,6 +143,15 @@ private:
         if (verdict.complaint) ++board_->failed;
     }
 
+    /// Describes the time limit that the worker's seed has exceeded, or returns an empty string.
+    std::string exceeded_limit(const Worker& worker) const {
+        if (cpu_s(worker.pid) - worker.cpu_before_s > batch_.cpu_limit_s)
+            return kit::text("did not finish within ", batch_.cpu_limit_s, " s of CPU time");
+        if (now_s() - worker.since > batch_.elapsed_limit_s)
+            return kit::text("did not finish within ", batch_.elapsed_limit_s, " s");
+        return {};
+    }
+
     void look_at(Worker& worker) {
         if (worker.pid == 0) return;
         std::uint64_t at = worker.at->load();
@@ -147,15 +160,15 @@ private:
             worker.since = now_s();
             worker.cpu_before_s = cpu_s(worker.pid);
         }
-        bool stuck = at != idle && (cpu_s(worker.pid) - worker.cpu_before_s > batch_.cpu_limit_s ||
-                                    now_s() - worker.since > batch_.elapsed_limit_s);
+        const std::string overrun = at == idle ? std::string() : exceeded_limit(worker);
+        const bool stuck = !overrun.empty();
         if (stuck) kill(worker.pid, SIGKILL);
         int status = 0;
         if (waitpid(worker.pid, &status, stuck ? 0 : WNOHANG) != worker.pid) return;
         worker.pid = 0;
         if (!stuck && WIFEXITED(status) && WEXITSTATUS(status) == 0) return;
         at = worker.at->exchange(idle);
-        if (at != idle) lose(at, stuck ? "has no end" : "ended its process", status);
+        if (at != idle) lose(at, stuck ? overrun.c_str() : "ended its process", status);
         begin(worker);
     }
 

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <csignal>
+
 namespace ashlar::sim {
 namespace {
 
@@ -38,6 +40,17 @@ TEST(HungSeeds, ASeedThatBlocksForEverFails) {
         return Verdict{};
     });
     EXPECT_EQ(sums.failed, Seeds{1});
+}
+
+TEST(HungSeeds, AWorkerEndsWithItsParent) {
+    const auto end_the_parent = [](const Plan&) {
+        kill(getppid(), SIGTERM);
+        sleep(60);
+        std::fputs("the worker is still running", stderr);
+        return Verdict{};
+    };
+    // A death test waits for every process that it has started, and the pattern requires that none printed anything.
+    EXPECT_EXIT(run_batch({}, end_the_parent), testing::KilledBySignal(SIGTERM), "^$");
 }
 
 }  // namespace
