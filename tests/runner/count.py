@@ -11,7 +11,7 @@ import passed as memory
 REASON_LINES = 5
 SKIP_REASONS = 10
 # Meson copies a test's output into its result file unchanged, and XML forbids terminal colour codes and other control characters.
-NOT_XML = re.compile(r"\x1b\[[0-9;]*m|[\x00-\x08\x0b\x0c\x0e-\x1f]")
+NOT_XML = re.compile(r"\x1b\[[0-9;]*m|[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
 
 
 def reason(suite: tree.Element, case: tree.Element) -> list[str]:
@@ -22,10 +22,17 @@ def reason(suite: tree.Element, case: tree.Element) -> list[str]:
     return ["    " + line.lstrip("# ")[:1000] for line in lines[:REASON_LINES]]
 
 
-def timed_out_tests(junit_file: pathlib.Path) -> set[str]:
-    """Returns the tests that exceeded their time limit. Meson's JUnit file does not mark them as failed, so this reads its JSON log."""
+def failed_programs(junit_file: pathlib.Path) -> dict[str, str]:
+    """Returns the result of each test program that failed. This reads Meson's JSON log, because the JUnit file shows no failure for
+    a program that timed out, was interrupted or crashed outside a case."""
+    out = {}
     with junit_file.with_suffix("").with_suffix(".json").open(encoding="utf-8") as log:
-        return {test["name"] for test in map(json.loads, log) if test["result"] == "TIMEOUT"}
+        for test in map(json.loads, log):
+            if test["result"] not in ("OK", "SKIP", "EXPECTEDFAIL"):
+                out[test["name"]] = test["result"]
+            elif re.search(r"(?m)^1\.\.[1-9]", test["stdout"]) and not re.search(r"(?m)^ok\b", test["stdout"]):
+                out[test["name"]] = "ran none of its planned cases"  # Meson counts this as skipped.
+    return out
 
 
 def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list[pathlib.Path]) -> int:
@@ -46,15 +53,15 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
                 print(text[text.index("What failed:"):])
         for said in results.iter("system-out"):
             skip_reasons.update(re.findall(r"^(?:ok |1\.\.0 ).*?# SKIP (?!passed before)(.+)", said.text or "", re.MULTILINE))
-        timed_out = timed_out_tests(name)
-        failed += len(timed_out)
-        failures += [f"failed: {test} exceeded its time limit" for test in sorted(timed_out)]
+        unreported = failed_programs(name)
         for suite, case in ((suite, case) for suite in results.iter("testsuite") for case in suite.findall("testcase")):
-            if case.get("name") in timed_out:
-                continue
             if case.find("failure") is not None or case.find("error") is not None:
                 failed += 1
                 failures += [f"failed: {case.get('classname')} {case.get('name')}", *reason(suite, case)]
+                unreported = {test: result for test, result in unreported.items()
+                              if test != case.get("name") and f".{test}." not in f"{suite.get('name')}."}
+            elif case.get("name") in unreported:
+                continue
             elif case.find("skipped") is None:
                 passed += 1
             elif (case.findtext("system-out") or "").startswith("passed before"):
@@ -62,6 +69,8 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
             else:
                 skipped += 1
                 skip_reasons.update(why.split("\n")[-1] for one in case.findall("skipped") if (why := one.get("message", "").strip()))
+        failed += len(unreported)
+        failures += [f"failed: {test} ({result})" for test, result in unreported.items()]
     for why, cases in skip_reasons.most_common(SKIP_REASONS):
         print(f"skipped {cases}: {why[:200]}")
     for line in failures:

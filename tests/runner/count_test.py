@@ -13,14 +13,17 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
 import count
 
 PROJECT = """project('sample')
-test('passes', find_program('true'))
+test('passes', find_program('echo'), args: '\uffff')
 test('fails', find_program('false'))
 test('hangs', find_program('sleep'), args: '600', timeout: 1)
+test('has a failed case', find_program('sh'), args: ['-c', 'echo 1..1; echo not ok 1'], protocol: 'tap')
+test('crashes', find_program('sh'), args: ['-c', 'echo 1..2; echo ok 1; exit 3'], protocol: 'tap')
+test('ends early', find_program('echo'), args: '1..7', protocol: 'tap')
 """
 
 
 class Summary(unittest.TestCase):
-    def test_a_test_that_exceeds_its_time_limit_is_named_and_counts_as_failed(self) -> None:
+    def test_every_kind_of_failure_is_named_and_counted_once(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.enterContext(unittest.mock.patch("passed.BEFORE", folder / "before"))
         (folder / "meson.build").write_text(PROJECT, encoding="utf-8")
@@ -28,8 +31,9 @@ class Summary(unittest.TestCase):
         subprocess.run(["meson", "test", "-C", "build", "--logbase", "name.with.dots"], cwd=folder, capture_output=True, check=False)
         with contextlib.redirect_stdout(io.StringIO()) as output:
             exit_code = count.main(True, [], folder / "meson.build", list(folder.glob("build/meson-logs/*.junit.xml")))
-        self.assertEqual(output.getvalue().splitlines()[-1], "1 passed, 2 failed")
-        self.assertIn("failed: hangs exceeded its time limit", output.getvalue())
+        self.assertEqual(output.getvalue().splitlines()[-1], "2 passed, 5 failed")
+        for name in "hangs (TIMEOUT)", "crashes", "ends early":
+            self.assertIn(f"failed: {name}", output.getvalue())
         self.assertEqual(exit_code, 1)
 
 
