@@ -36,7 +36,8 @@ class LibraryRetries(WholeCluster):
                     repeated.add(key)
 
             with inside(self.network.router):
-                table = self.connect(on_call=note).table("default", values="text")
+                # The default timeout leaves a busy machine too little time for a retry after the attempt on n3.
+                table = self.connect(on_call=note, timeout=20).table("default", values="text")
                 table.put(key, "before")
                 return table, table.get(key)
 

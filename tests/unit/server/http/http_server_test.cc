@@ -298,10 +298,12 @@ TEST_F(HttpServerTest, TheStartupServerHandsOverItsPortWithoutDroppingConnection
     EXPECT_EQ(ask(connect(), "/ready"),
               "503 not ready: this node is starting: reading data: 312 of 901 MB of the commit log replayed\n");
 
+    const auto& accepted = meter_.counter("front_http_accepted").value;
+    const auto accepted_before = accepted.load();
     const host::FileDescriptor early = connect();
     send(early, "GET /hea");
     // Wait until the connection has been accepted, because otherwise it would go to the new server.
-    while (meter_.counter("front_http_accepted").value.load() < 4) std::this_thread::yield();
+    while (accepted.load() == accepted_before) std::this_thread::yield();
     server_.emplace(reactor_, meter_, [](View path) { return HttpResponse{200, "new" + std::string(path)}; });
     ASSERT_TRUE(server_->adopt(starting->hand_over()).has_value());
     run();
