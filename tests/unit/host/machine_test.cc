@@ -129,12 +129,16 @@ TEST(LogWriter, DropsAndCountsLinesInsteadOfBlockingWhenTheReaderStalls) {
 TEST(LogWriter, ShutsDownEvenIfNobodyReads) {
     SmallPipe pipe;
     auto meter = std::make_shared<Metrics>();
+    std::atomic<bool> has_ended = false;
     {
-        LogWriter lines(pipe.writer.get(), meter, lost_note);
+        // The log thread outlives its LogWriter, and releases the meter when it ends.
+        LogWriter lines(pipe.writer.get(), std::shared_ptr<Meter>(meter.get(), [&](Meter*) { has_ended = true; }),
+                        lost_note);
         for (int i = 0; i < 1000; ++i) lines.write(std::string(99, 'x') + "\n");
     }
     pipe.close_reader();  // Let the log thread end.
     ::signal(SIGPIPE, SIG_IGN);
+    while (!has_ended) ::usleep(1000);
     LogWriter lines(pipe.writer.get(), meter, lost_note);
     lines.write("to nobody\n");
     EXPECT_TRUE(lines.drain(seconds(60))) << "what is refused is not waited for";
