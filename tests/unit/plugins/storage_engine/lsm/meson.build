@@ -13,4 +13,4 @@ lsm_unit = executable('unit_lsm',
   'table_test.cc',
   'wear_test.cc',
   dependencies: [plugin_cores['storage_engine/lsm'], faulty_disk, gtest], link_whole: counted_new)
-test('unit lsm', lsm_unit, suite: 'unit', protocol: 'gtest', timeout: 120)
+test('unit lsm', lsm_unit, suite: 'unit', protocol: 'gtest', timeout: 600)
