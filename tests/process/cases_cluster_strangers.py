@@ -224,7 +224,9 @@ class Strangers(WholeCluster):
                 # One that is refused may be reset before it knows that it is connected.
                 with contextlib.suppress(OSError):
                     many.append(raw_connection(port))
-            time.sleep(0.2)
+            # The node accepts connections in order, so it has seen them all once it closes the last. Closing them sooner would keep
+            # a slow node below its limit.
+            read_all(many[-1])
             return self.counted(refusals) > 100
 
         try:
