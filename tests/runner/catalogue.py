@@ -121,6 +121,14 @@ class Catalogue:
     def targets(self, selection: Selection) -> list[str]:
         return sorted({target for name in selection for target in self.tests[name].targets})
 
+    def select_after_building(self, names: list[str], directory: pathlib.Path, build: Callable[[list[str]], None]) -> Selection:
+        """Like select(), but first builds the targets that the named process tests declare, because the cases for a client library
+        exist only once its test program has been built."""
+        if targets := declared_targets(self.select(names, directory).get("process") or set()):
+            build(targets)
+            del self.process_cases  # Forget the cached list.
+        return self.select(names, directory)
+
     def select(self, names: Iterable[str], directory: pathlib.Path = ROOT) -> Selection:
         """Returns the tests that these names select. Relative paths are looked up in `directory` first, and then in the root of the
         repository."""

@@ -38,6 +38,13 @@ class Names(unittest.TestCase):
         for name, targets in ("cases_calls", []), ("tests/process/cases_libraries_feed.py", ["daemons"]), ("cases_prefix", ["package"]):
             self.assertEqual(declared_targets(CATALOGUE.select([name])["process"] or set()), targets)
 
+    def test_cases_that_appear_during_the_build_are_selected(self) -> None:
+        complete = CATALOGUE.select(["cases_memory"])
+        CATALOGUE.process_cases.remove("cases_memory.Memory.test_python")
+        built: list[str] = []
+        self.assertEqual(CATALOGUE.select_after_building(["cases_memory"], ROOT, built.extend), complete)
+        self.assertEqual(built, ["daemons"])
+
     def test_a_client_case_runs_with_every_library(self) -> None:
         case = CATALOGUE.client_cases[0]
         self.assertEqual(CATALOGUE.select([case]), dict.fromkeys(["python", "python asyncio", "go", "node", "java", "cpp"], {case}))

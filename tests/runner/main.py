@@ -22,7 +22,7 @@ import types
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
 
 import count
-from catalogue import EXTENDED_SUITES, ROOT, Catalogue, Selection, Test, UnknownName, declared_targets
+from catalogue import EXTENDED_SUITES, ROOT, Catalogue, Selection, Test, UnknownName
 from progress import Progress, report_lost_output
 
 BUILD = ROOT / "build"
@@ -219,10 +219,12 @@ def main(words: list[str]) -> int:
                 listed = catalogue.process_cases if name == "process" and cases is None else sorted(one for one in cases or () if "*" not in one or "." not in one)
                 print(name, *listed, sep="\n    ")
             return 0
-        if (cases := selection.get("process", set())) is None:
+        if names:
+            selection = catalogue.select_after_building(names, directory, lambda targets: run.make("compiling the programs", targets, []))
+        if selection.get("process", set()) is None:
             run.run_tests(catalogue, selection, ["daemons"], ["all" if is_all else "package"])
         else:
-            run.run_tests(catalogue, selection, declared_targets(cases) if names else quick_set()[1], [])
+            run.run_tests(catalogue, selection, [] if names else quick_set()[1], [])
     except UnknownName as error:
         print(f"tools/test: {'' if names else 'tests/quick.txt: '}{error}", file=sys.stderr)
         return 2
