@@ -32,6 +32,8 @@ def failed_programs(junit_file: pathlib.Path) -> dict[str, str]:
                 out[test["name"]] = test["result"]
             elif re.search(r"(?m)^1\.\.[1-9]", test["stdout"]) and not re.search(r"(?m)^ok\b", test["stdout"]):
                 out[test["name"]] = "ran none of its planned cases"  # Meson counts this as skipped.
+            elif test["result"] == "SKIP" and test["returncode"] == 0 and not re.search(r"(?m)^(ok\b|1\.\.)", test["stdout"]):
+                out[test["name"]] = "reported no results"
     return out
 
 
