@@ -186,6 +186,7 @@ private:
     std::optional<server::RingRequest> draw_ring_change(const Machine& asked);
     void ring_planned(std::uint32_t place, const server::RingRequest& request, const OwnedAnswer& answer);
     void check_doubling(const server::RingRequest& request, const server::RingReport& plan);
+    void check_partition_counts(const ring::Topology& topology);
     void send_ring_request(std::uint32_t place, server::RingRequest request,
                            std::function<void(const OwnedAnswer&)> answered);
     bool is_member(const Post& post) const;

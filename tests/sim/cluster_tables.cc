@@ -12,6 +12,18 @@ constexpr std::size_t epochs_kept = 1000;
 
 }  // namespace
 
+/// Checks that every layout has the initial number of partitions or one that an operator has planned. The combined ring
+/// may have a number in between: after a cancelled doubling, the ranges that are moving back keep their boundaries.
+void Cluster::check_partition_counts(const ring::Topology& topology) {
+    std::set<std::size_t> allowed = planned_partitions_;
+    allowed.insert(agreed_.begin()->second.ring.claims.size());
+    for (const auto& layout : topology.layouts())
+        if (!allowed.contains(layout->claims.size()))
+            complain(kit::text("a ring has ", layout->claims.size(), " partitions, which no operator has planned"));
+    if (const std::size_t ranges = topology.ring()->claims.size(); ranges > *allowed.rbegin())
+        complain(kit::text("a rebalancing has split ", *allowed.rbegin(), " partitions into ", ranges, " ranges"));
+}
+
 void Cluster::agreed(std::uint32_t place) {
     Post& post = *posts_[place];
     Agreed now{post.machine->node()->ring(), post.machine->node()->tables()};
@@ -33,12 +45,7 @@ void Cluster::agreed(std::uint32_t place) {
             complain(kit::text("two states of epoch ", epoch.value, ": n", place, " has another"));
         return;
     }
-    // All layouts cut the ring alike, so this counts the finest of them.
-    const Ring& before = agreed_.begin()->second.ring;
-    if (plan_.recipe.partitioner == "equal_partitions" && now.ring.claims.size() != before.claims.size() &&
-        !planned_partitions_.contains(now.ring.claims.size()))
-        complain(kit::text("the ring had ", before.claims.size(), " partitions, and was dealt anew with ",
-                           now.ring.claims.size()));
+    if (plan_.recipe.partitioner == "equal_partitions") check_partition_counts(post.machine->topology());
     for (const port::Table& table : now.tables) {
         const std::string& name = table_names_.try_emplace(table.id, table.name).first->second;
         if (name != table.name)

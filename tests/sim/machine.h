@@ -24,6 +24,7 @@
 #include "node/entry_joiner.h"
 #include "node/first_start.h"
 #include "node/identity_check.h"
+#include "node/interfaces.h"
 #include "node/node.h"
 #include "plain_host.h"
 #include "rack.h"
@@ -258,6 +259,7 @@ public:
     /// Whether a write that it makes now leaves no request record.
     bool makes_unrecorded() const { return up() && !ledger_->state().keeps_request_records; }
     const port::RingMove& move() const { return ledger_->state().agreed.move; }
+    const ring::Topology& topology() const { return node_->metadata().catalogue.topology(); }
     const ledger::Agreed& agreed() const { return ledger_->state().agreed; }
     /// Whether it has accepted a value for the next epoch.
     bool has_voted() const { return ledger_->state().vote.accepted.round != 0; }

@@ -122,7 +122,7 @@ void Machine::bend_feed(NodeId from, wire::Message& message) {
 }
 
 bool Machine::is_joint(Token token) const {
-    return node_->metadata().catalogue.topology().span_of(token).stage == port::MoveStage::joint;
+    return topology().span_of(token).stage == port::MoveStage::joint;
 }
 
 /// Injects bugs into a feed's reads: ignores the new replicas of a moving partition, or fakes the acknowledgement of a
