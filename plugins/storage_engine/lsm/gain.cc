@@ -52,6 +52,17 @@ GainEstimator::Amount GainEstimator::beneath(std::uint32_t level, const TableFac
     return sum;
 }
 
+/// Whether a newer file overlaps this portion of a file, and will therefore be merged with it.
+bool GainEstimator::is_covered(std::uint32_t level, const TableFacts& facts, const Portion& portion) const {
+    for (std::size_t above = 0; above < std::max(level, 1u); ++above)
+        for (const TablePtr& file : version_.candidates(above, portion.table, portion.tokens)) {
+            const Portion* newer = file->portion(portion.table);
+            if (newer != nullptr && overlap(newer->tokens, portion.tokens) && is_beneath(facts, level, file->facts()))
+                return true;
+        }
+    return false;
+}
+
 double GainEstimator::retired_share(const TableFacts& facts, const Portion& portion) const {
     double share = 0;
     version_.range_tombstones->any_of(portion.table, [&](const RangeTombstone& h) {
@@ -95,7 +106,9 @@ Gain GainEstimator::of(std::uint32_t level, const Table& file) const {
         gain.has_ended = gain.has_ended || expired.is_any;
 
         const Endings& tombstones = portion.tombstones;
-        const Share purgeable = permitted(portion, tombstones, WallTime{0});
+        Share purgeable = permitted(portion, tombstones, WallTime{0});
+        // The newer entry that blocked a purge can vanish without a merge, for example if a crash loses the write.
+        if (portion.blocked != 0 && !is_covered(level, facts, portion)) purgeable.is_any = true;
         const Amount older = beneath(level, &facts, portion.table, portion.tokens, portion.entries);
         if (older.entries == 0) {
             gain.ended += purgeable.ended * real(tombstones.bytes);

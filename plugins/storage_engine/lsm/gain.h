@@ -48,6 +48,7 @@ private:
 
     Amount beneath(std::uint32_t level, const TableFacts* upper, TableId table, TokenRange tokens,
                    std::uint64_t entries) const;
+    bool is_covered(std::uint32_t level, const TableFacts& facts, const Portion& portion) const;
     double retired_share(const TableFacts& facts, const Portion& portion) const;
     Share permitted(const Portion& portion, const Endings& endings, WallTime without_permit) const;
 

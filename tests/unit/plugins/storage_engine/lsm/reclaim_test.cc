@@ -71,6 +71,24 @@ TEST_F(Reclaiming, ATombstoneUnderANewerValueDoesNotKeepCompactionBusy) {
     EXPECT_EQ(get(spread(7), "key"), "c");
 }
 
+TEST_F(Reclaiming, ATombstoneIsPurgedAfterACrashHasLostTheNewerValue) {
+    write(1, 0, 1, "B");
+    restart();
+    ASSERT_TRUE(fine(engine->retire({TokenRange{}, TableId{}, false, now})));
+    ASSERT_TRUE(fine(sync()));
+    const Write unsynced{at(spread(0), "key", 1), "c"};
+    ASSERT_TRUE(fine(engine->apply({&unsynced, 1})));
+    maintain(now);
+    ASSERT_GT(fact("compactions"), 0);
+    auto crashed = disk->crash(seed, sim::Loss::everything);
+    engine.reset();
+    disk = std::move(crashed);
+    restart();
+    ASSERT_EQ(get(spread(0), "key"), "B");
+    idle(48);
+    EXPECT_EQ(stored(), 0);
+}
+
 TEST_F(Reclaiming, RewritesThatFreeNothingBecomeEverRarer) {
     write(1, 1, 500, "B");
     restart();
