@@ -162,6 +162,7 @@ void Cluster::advised(std::size_t who, std::uint32_t place, const server::RingRe
         {}, standings(machine), machine.moves(), static_cast<std::int64_t>(machine.node()->ring().epoch.value)};
     for (const server::CapacityAdvice& advice : report.advice) {
         trace_.note(agenda_.now(), "n", place, " advises: ", advice.sentence);
+        scaling_->is_uneven = advice.state == server::CapacityAdvice::State::uneven;
         seen.advice.push_back(server::thrift_advice(advice));
     }
     if (plan_.recipe.sabotage == Sabotage::shrink_while_down) overlook_down(seen);
@@ -259,7 +260,9 @@ bool Cluster::fits() const {
     const std::uint64_t load = *scaling_->tide.last / nodes * nodes;
     const std::uint64_t need = std::min<std::uint64_t>(rounded_up(load, scaling_->rules.load_milli), scaling_->most);
     const std::uint64_t enough = rounded_up(load, scaling_->rules.load_milli * 8 / 10);
-    return need <= nodes && nodes <= std::max<std::uint64_t>(enough, scaling_->least);
+    // If all requests are for one key, the advice is right that more nodes would not help.
+    const bool has_hot_key = swarm_.keys == 1 && scaling_->is_uneven;
+    return (need <= nodes || has_hot_key) && nodes <= std::max<std::uint64_t>(enough, scaling_->least);
 }
 
 /// Ends the faults, keeps the load steady, and waits until the cluster has the right size.
@@ -273,6 +276,12 @@ void Cluster::find_size() {
     scaling_->tide.last = scaling_->tide.at(agenda_.now());
     const Instant until = agenda_.now() + fits_within;
     while (!wrong() && agenda_.now() < until && (!fits() || scaling_->moves)) {
+        // An engine that failed just before the faults ended still needs a restart, or rebalancing would wait for it.
+        for (auto& post : posts_)
+            if (post->machine->up() && post->machine->writes_stopped()) {
+                watch();
+                start_all();
+            }
         look_at_load();
         resume_ring();
         agenda_.run(agenda_.now() + seconds(1));

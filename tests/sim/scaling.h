@@ -35,6 +35,7 @@ struct Scaling {
     bool grew = false;                ///< Whether the last plan added nodes.
     Instant changed_at{0};            ///< When the last plan was committed, or finished rebalancing.
     bool moves = false;               ///< Whether rebalancing is in progress.
+    bool is_uneven = false;           ///< Whether the latest advice attributes the load to one node or key.
     Epoch newest;                     ///< The newest epoch seen so far, which `moves` describes.
 
     Scaling(SeededRandom random, std::uint32_t founders);
