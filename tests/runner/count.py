@@ -28,11 +28,13 @@ def failed_programs(junit_file: pathlib.Path) -> dict[str, str]:
     out = {}
     with junit_file.with_suffix("").with_suffix(".json").open(encoding="utf-8") as log:
         for test in map(json.loads, log):
+            plan = re.search(r"(?m)^1\.\.(\d+)", test["stdout"])
+            reported = len(re.findall(r"(?m)^(?:not )?ok\b", test["stdout"]))
             if test["result"] not in ("OK", "SKIP", "EXPECTEDFAIL"):
                 out[test["name"]] = test["result"]
-            elif re.search(r"(?m)^1\.\.[1-9]", test["stdout"]) and not re.search(r"(?m)^ok\b", test["stdout"]):
-                out[test["name"]] = "ran none of its planned cases"  # Meson counts this as skipped.
-            elif test["result"] == "SKIP" and test["returncode"] == 0 and not re.search(r"(?m)^(ok\b|1\.\.)", test["stdout"]):
+            elif plan and reported < int(plan[1]):
+                out[test["name"]] = f"ran {reported} of its {plan[1]} planned cases"  # Meson overlooks this if no case has passed.
+            elif test["result"] == "SKIP" and test["returncode"] == 0 and not plan and not reported:
                 out[test["name"]] = "reported no results"
     return out
 
