@@ -139,8 +139,9 @@ class Validation(unittest.TestCase):
         with open(self.workspace.file("own.yaml", "node.rack: r\n")) as own:
             os.chmod(own.name, 0o600)
             os.chmod(self.workspace.path, 0o755)
-            done = subprocess.run([ASHLARD, "--check-config", own.name], capture_output=True, timeout=120, user=65534, group=65534,
-                                  extra_groups=[], env=clean_environment(ASHLAR_PLUGINS_DIRECTORY=plugin_directory()))
+            # The path is relative because the clone may be in a directory that only root can enter.
+            done = subprocess.run(["./ashlard", "--check-config", own.name], capture_output=True, timeout=120, user=65534, group=65534,
+                                  cwd=os.path.dirname(ASHLARD), extra_groups=[], env=clean_environment(ASHLAR_PLUGINS_DIRECTORY=plugin_directory()))
         if b"Permission denied" not in done.stderr and done.returncode == 126:
             self.skipTest("another user may not run this build")
         self.assertEqual(done.returncode, 2)
