@@ -13,7 +13,8 @@ namespace ashlar::lsm {
 
 class CompactionPicker {
 public:
-    explicit CompactionPicker(const Tuning& tuning) : tuning_(tuning), reclaimer_(tuning) {}
+    explicit CompactionPicker(const Tuning& tuning, const Tidied& tidied = {})
+        : tuning_(tuning), reclaimer_(tuning, tidied) {}
 
     std::optional<Compaction> pick(const Situation& situation);
     /// Picks only among the compactions that free space.

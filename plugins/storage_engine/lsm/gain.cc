@@ -52,8 +52,10 @@ GainEstimator::Amount GainEstimator::beneath(std::uint32_t level, const TableFac
     return sum;
 }
 
-/// Whether a newer file overlaps this portion of a file, and will therefore be merged with it.
+/// Whether the newer entries that blocked a purge in this portion of a file may still exist: in a memtable that
+/// predates the file, or in a newer file that overlaps the portion and will therefore be merged with it.
 bool GainEstimator::is_covered(std::uint32_t level, const TableFacts& facts, const Portion& portion) const {
+    if (unflushed_ <= facts.through) return true;
     for (std::size_t above = 0; above < std::max(level, 1u); ++above)
         for (const TablePtr& file : version_.candidates(above, portion.table, portion.tokens)) {
             const Portion* newer = file->portion(portion.table);

@@ -28,9 +28,10 @@ struct Gain {
 
 class GainEstimator {
 public:
-    /// `applied` is the sequence that a file planned now is made through.
-    GainEstimator(const Version& version, const PurgePermits& permits, Sequence applied, WallTime now)
-        : version_(version), permits_(permits), applied_(applied), now_(now) {}
+    /// `applied` is the sequence that a file planned now is made through. The memtables begin at `unflushed`.
+    GainEstimator(const Version& version, const PurgePermits& permits, Sequence applied, Sequence unflushed,
+                  WallTime now)
+        : version_(version), permits_(permits), applied_(applied), unflushed_(unflushed), now_(now) {}
 
     Gain of(std::uint32_t level, const Table& file) const;
     /// What a flush of the memtable and the compactions that follow it would free.
@@ -55,6 +56,7 @@ private:
     const Version& version_;
     const PurgePermits& permits_;
     Sequence applied_;
+    Sequence unflushed_;
     WallTime now_;
 };
 

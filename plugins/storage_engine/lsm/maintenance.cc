@@ -26,7 +26,7 @@ bool due(WallTime last, WallTime now, Duration every) {
 }  // namespace
 
 Maintenance::Maintenance(State& state, std::unique_ptr<Manifest> manifest)
-    : state_(state), manifest_(std::move(manifest)), picker_(state.context.tuning) {
+    : state_(state), manifest_(std::move(manifest)), picker_(state.context.tuning, manifest_->contents().tidied) {
     manifest_number_ = manifest_->number();
     manifest_bytes_ = manifest_->bytes();
     log_begun_ = manifest_->contents().log_begun;
@@ -113,7 +113,9 @@ void Maintenance::note_memtable_age(WallTime now) {
 
 Situation Maintenance::situation(WallTime now) {
     const bool is_disk_short = starving_ || state_.fullness() != Fullness::ample;
-    return {*state_.version, permits_that_count(), state_.applied, now, state_.space.left(), is_disk_short};
+    const auto& frozen = state_.version->frozen;
+    const Sequence unflushed = frozen.empty() ? state_.active->first() : frozen.front()->first();
+    return {*state_.version, permits_that_count(), state_.applied, unflushed, now, state_.space.left(), is_disk_short};
 }
 
 void Maintenance::look_for_work(WallTime now) {
@@ -203,6 +205,7 @@ Edit Maintenance::edit_for(const Task& task) const {
     }
     if (!task.compaction && !state_.segments.empty()) edit.log_begun = state_.segments.back().first;
     if (task.compaction) {
+        if (task.compaction->reclaims) edit.tidied = picker_.reclaimer().tidied();
         for (const TablePtr& table : task.compaction->replaced()) {
             edit.removed.push_back(table->facts().number);
             if (task.compaction->kind == Compaction::Kind::move)

@@ -34,6 +34,7 @@ bool Contents::apply(const Edit& edit) {
     if (edit.flushed) flushed = *edit.flushed;
     if (edit.range_tombstones) retired.range_tombstones = *edit.range_tombstones;
     if (edit.permits) retired.permits = *edit.permits;
+    if (edit.tidied) tidied = *edit.tidied;
     for (const OldFacts& facts : edit.added_old) old.files[facts.number] = facts;
     if (edit.used) old.used = *edit.used;
     if (edit.migrated_through) old.migrated_through = *edit.migrated_through;
@@ -48,6 +49,7 @@ Edit Contents::whole() const {
     edit.flushed = flushed;
     edit.range_tombstones = retired.range_tombstones;
     edit.permits = retired.permits;
+    if (tidied.bytes != 0) edit.tidied = tidied;
     if (old.files.empty()) return edit;
     for (const auto& [number, facts] : old.files) edit.added_old.push_back(facts);
     edit.used = old.used;

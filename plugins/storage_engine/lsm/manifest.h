@@ -31,17 +31,24 @@ struct Retired {
     bool operator==(const Retired&) const = default;
 };
 
+/// How much of the daily limit for compactions that free little (reclaimer.h) has been used.
+struct Tidied {
+    WallTime since{0};  ///< The beginning of the day that `bytes` applies to.
+    std::uint64_t bytes = 0;
+};
+
 /// The format of the directory, which `current` states. Earlier releases wrote format 1.
 inline constexpr std::uint32_t directory_format = 1600;
 
 struct Edit {
-    std::vector<std::pair<std::uint32_t, TableFacts>> added;  ///< level, facts
-    std::vector<std::uint64_t> removed;                       ///< numbers; applied before `added`
-    std::optional<std::uint64_t> log_floor;                   ///< lower segments are in table files
-    std::optional<std::uint64_t> log_begun;                   ///< the highest segment known to have been made
-    std::optional<Sequence> flushed;                          ///< all up to here is in table files
+    std::vector<std::pair<std::uint32_t, TableFacts>> added;      ///< level, facts
+    std::vector<std::uint64_t> removed;                           ///< numbers; applied before `added`
+    std::optional<std::uint64_t> log_floor;                       ///< lower segments are in table files
+    std::optional<std::uint64_t> log_begun;                       ///< the highest segment known to have been made
+    std::optional<Sequence> flushed;                              ///< all up to here is in table files
     std::optional<std::vector<RangeTombstone>> range_tombstones;  ///< replaces all that stood before
     std::optional<PurgePermits> permits;                          ///< likewise
+    std::optional<Tidied> tidied;
 
     // See Unmigrated.
     std::vector<OldFacts> added_old;
@@ -56,6 +63,7 @@ struct Contents {
     std::uint64_t log_begun = 0;
     Sequence flushed = 0;
     Retired retired;
+    Tidied tidied;
     Unmigrated old;
 
     void add(std::uint32_t level, const TableFacts& facts) { tables[facts.number] = {level, facts}; }

@@ -18,6 +18,7 @@ enum class Field : std::uint8_t {
     range_tombstones = 9,
     permits = 10,
     migrated_through = 11,
+    tidied = 12,
 };
 
 void put_field(kit::Writer& w, Field field) {
@@ -107,6 +108,11 @@ void encode_edit(Bytes& out, const Edit& edit) {
     if (edit.flushed) put_number(w, Field::flushed, *edit.flushed);
     if (edit.range_tombstones) put_range_tombstones(w, *edit.range_tombstones);
     if (edit.permits) put_permits(w, *edit.permits);
+    if (edit.tidied) {
+        put_field(w, Field::tidied);
+        w.i64(edit.tidied->since.us);
+        w.varint(edit.tidied->bytes);
+    }
     for (const OldFacts& facts : edit.added_old) {
         put_field(w, Field::added_old);
         w.u8(static_cast<std::uint8_t>(facts.level));
@@ -156,6 +162,9 @@ Result<Edit> decode_edit(View bytes) {
                 [[fallthrough]];
             case Field::permits:
                 edit.permits = take_permits(in);
+                break;
+            case Field::tidied:
+                edit.tidied = Tidied{WallTime{in.i64()}, in.varint()};
                 break;
             case Field::added_old: {
                 const std::uint32_t level = take_level(in);

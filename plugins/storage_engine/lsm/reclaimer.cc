@@ -38,8 +38,7 @@ void Reclaimer::add_candidates(const Situation& situation, std::uint32_t level, 
                                std::vector<Candidate>& out) const {
     using Rank = Candidate::Rank;
     const TableFacts& facts = file->facts();
-    const Gain gain =
-        GainEstimator(situation.version, situation.permits, situation.applied, situation.now).of(level, *file);
+    const Gain gain = situation.gains().of(level, *file);
     const auto bytes = static_cast<double>(facts.file_bytes);
     if (gain.retired > 0) return out.push_back({Rank::retired, gain.retired / bytes, level, &file, false, 0});
 
@@ -88,7 +87,7 @@ std::optional<Compaction> Reclaimer::pick(const Situation& situation, Compaction
         // The rest of a file keeps its age when retired data leaves it, because that data may be due for other reasons.
         if (c.rank == Candidate::Rank::retired) found->made = (*c.file)->facts().made;
         if (c.rank != Candidate::Rank::retired && !c.goes_down) found->expected_gain = gain + 1;
-        if (c.rank == Candidate::Rank::tidying) tidied_bytes_ += found->read_bytes();
+        if (c.rank == Candidate::Rank::tidying) tidied_.bytes += found->read_bytes();
         return found;
     }
     return {};
@@ -96,12 +95,9 @@ std::optional<Compaction> Reclaimer::pick(const Situation& situation, Compaction
 
 /// Tidying may rewrite a thirtieth of the data in a day, or 16 full files if that is more.
 bool Reclaimer::has_daily_budget(const Situation& situation) {
-    if (has_passed(a_day, day_began_, situation.now)) {
-        day_began_ = situation.now;
-        tidied_bytes_ = 0;
-    }
+    if (has_passed(a_day, tidied_.since, situation.now)) tidied_ = {situation.now, 0};
     const auto& levels = situation.version.level_bytes;
-    return tidied_bytes_ <
+    return tidied_.bytes <
            std::max(std::accumulate(levels.begin(), levels.end(), std::uint64_t{0}) / 30, 16 * tuning_.table_bytes);
 }
 
@@ -109,8 +105,7 @@ bool Reclaimer::is_flush_due(const Situation& situation, const Memtable& memtabl
     if (memtable.bytes() > situation.free_bytes) return false;
     if (has_passed(a_day, since, situation.now)) return true;
     if (!situation.is_disk_short && !has_passed(an_hour, since, situation.now)) return false;
-    const GainEstimator gain(situation.version, situation.permits, situation.applied, situation.now);
-    return gain.of(memtable) > static_cast<double>(tuning_.memtable_bytes);
+    return situation.gains().of(memtable) > static_cast<double>(tuning_.memtable_bytes);
 }
 
 bool Reclaimer::is_resting(const Table& file, WallTime now) const {

@@ -9,27 +9,32 @@
 
 #include "compaction.h"
 #include "gain.h"
+#include "manifest.h"
 
 namespace ashlar::lsm {
 
 /// What the choice of a compaction depends on.
 struct Situation {
     const Version& version;
-    PurgePermits permits;  ///< those that count
-    Sequence applied = 0;  ///< the sequence that a file planned now is made through
+    PurgePermits permits;    ///< those that count
+    Sequence applied = 0;    ///< the sequence that a file planned now is made through
+    Sequence unflushed = 0;  ///< The sequence at which the oldest memtable begins.
     WallTime now;
     std::uint64_t free_bytes = 0;  ///< including the reserve
     bool is_disk_short = false;    ///< The disk is nearly full, or full.
+
+    GainEstimator gains() const { return {version, permits, applied, unflushed, now}; }
 };
 
 class Reclaimer {
 public:
-    explicit Reclaimer(const Tuning& tuning) : tuning_(tuning) {}
+    Reclaimer(const Tuning& tuning, const Tidied& tidied) : tuning_(tuning), tidied_(tidied) {}
 
     std::optional<Compaction> pick(const Situation& situation, CompactionPlanner& planner);
     /// Whether a memtable that is not full, and that got its first record at `since`, should be flushed.
     bool is_flush_due(const Situation& situation, const Memtable& memtable, WallTime since) const;
     void record_installed(const Compaction& compaction, std::span<const TablePtr> outputs, WallTime now);
+    const Tidied& tidied() const { return tidied_; }
 
 private:
     struct Candidate;
@@ -46,8 +51,7 @@ private:
 
     const Tuning& tuning_;
     std::map<std::uint64_t, Rest> rests_;  ///< by file number
-    WallTime day_began_;
-    std::uint64_t tidied_bytes_ = 0;  ///< in this day
+    Tidied tidied_;
 };
 
 }  // namespace ashlar::lsm

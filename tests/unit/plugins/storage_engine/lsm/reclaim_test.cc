@@ -89,6 +89,41 @@ TEST_F(Reclaiming, ATombstoneIsPurgedAfterACrashHasLostTheNewerValue) {
     EXPECT_EQ(stored(), 0);
 }
 
+TEST_F(Reclaiming, AFileIsNotRewrittenAgainWhileTheNewerValueWaitsForItsFlush) {
+    tuning.memtable_bytes = 1 << 20;
+    restart();
+    write(1, 0, 20, "B");
+    restart();
+    write(1, 0, 1, "c");
+    write(2, 0, 300, "a" + Bytes(1'000, '.'));
+    idle(1);
+    const std::int64_t compactions = fact("compactions"), flushes = fact("flushes");
+    ASSERT_GT(compactions, 0);
+    disk->set_capacity(disk->used() + 200'000);
+    for (int hour = 0; hour < 24 * 10; ++hour) maintain(now + seconds(hour * 3600));
+    ASSERT_EQ(fact("flushes"), flushes) << "the memtable does not fit on the disk";
+    EXPECT_EQ(fact("compactions"), compactions);
+}
+
+TEST_F(Reclaiming, RestartsDoNotRenewTheDailyLimit) {
+    const Bytes value = "a" + Bytes(200, '.');
+    for (std::uint64_t n = 0; n < 60 * tuning.table_bytes / value.size(); n += 50) {
+        write(1, n, n + 1, "B");
+        write(1, n + 1, n + 50, value);
+    }
+    idle(50, std::nullopt);
+    restart();
+    idle(1);
+    ASSERT_GE(fact("compacted_bytes"), static_cast<std::int64_t>(15 * tuning.table_bytes));
+    for (int start = 0; start < 3; ++start) {
+        restart();
+        idle(1);
+        EXPECT_EQ(fact("compacted_bytes"), 0) << start;
+    }
+    idle(24);
+    EXPECT_GT(fact("compacted_bytes"), 0) << "the next day has a limit of its own";
+}
+
 TEST_F(Reclaiming, RewritesThatFreeNothingBecomeEverRarer) {
     write(1, 1, 500, "B");
     restart();
