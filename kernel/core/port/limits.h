@@ -20,6 +20,7 @@ struct Limits {
     std::uint64_t scan_bytes = 64ull << 20;  ///< The memory for clients' scans. Other nodes' scans get the same amount.
     std::uint32_t scan_threads = 16;  ///< The reading threads that scans may occupy, which follows from threads.read.
     std::uint32_t requests_in_flight = 10'000;  ///< The maximum number of requests waiting for the disk or peers.
+    std::uint64_t large_bytes_min = 0;          ///< The minimum of large_bytes(), derived from the node's memory.
     /// No backup starts with less free disk space, because its checkpoint retains files that compaction replaces.
     std::uint64_t backup_room_bytes = 0;
     std::uint64_t hint_bytes = 1ull << 30;  ///< The space for hints.
@@ -50,6 +51,12 @@ struct Limits {
     std::uint32_t group_keys_warn = 100'000;   ///< The status warns of a key group with this many keys.
     std::uint64_t group_bytes_warn = 100 << 20;  ///< The status warns of a key group of this size.
 
+    /// An entry above this size needs more memory than requests_in_flight allows for, usually because of its siblings.
+    std::uint64_t ordinary_bytes() const { return 2 * std::uint64_t{entry_bytes}; }
+    /// The memory for such entries in unfinished requests. The results that wait in batches get the same amount.
+    std::uint64_t large_bytes() const {
+        return std::max(std::uint64_t{requests_in_flight} * entry_bytes / 2, large_bytes_min);
+    }
     /// The limit for a key and a value that was merged from siblings, which is what the key could hold as siblings.
     std::uint32_t merged_bytes() const {
         const std::uint64_t as_siblings = std::uint64_t{entry_bytes} * siblings_refuse;

@@ -36,6 +36,12 @@ std::uint64_t number_in(const std::string& path) {
     return out;
 }
 
+/// Returns the memory that is left after code and stacks.
+std::uint64_t room_within(const MemoryLimit& limit) {
+    const std::uint64_t usable = limit.bytes / 10 * 9;
+    return std::max(32 * mebibyte, usable - std::min(usable, 128 * mebibyte));
+}
+
 }  // namespace
 
 std::uint64_t memory_needed(const Config& config, bool clustered) {
@@ -76,11 +82,8 @@ MemoryLimit memory_share(const Config& config) {
 
 void fit_memory(Config& config, const MemoryLimit& limit) {
     const bool is_small = limit.bytes < 1024 * mebibyte;
-    // `room` is the memory that is left after code and stacks. The settings below get shares of it, and the rest is for
-    // the queues to other nodes.
-    constexpr std::uint64_t least = 32 * mebibyte;
-    const std::uint64_t usable = limit.bytes / 10 * 9;
-    const std::uint64_t room = std::max(least, usable - std::min(usable, 128 * mebibyte));
+    // The settings below get shares of `room`, and the rest is for the queues to other nodes.
+    const std::uint64_t room = room_within(limit);
     const std::string why = kit::text("to fit ", limit.bytes / mebibyte, " MiB of memory");
     const auto lower = [&](const Config::Entry& entry, std::uint64_t share) {
         const std::uint64_t mebibytes = std::max<std::uint64_t>(share / mebibyte, 1);
@@ -109,6 +112,10 @@ void fit_memory(Config& config, const MemoryLimit& limit) {
     lower_count("limits.requests_in_flight",
                 std::max(static_cast<std::int64_t>(room / 3) / config.number("limits.entry_bytes"), requests_min));
     lower_count("threads.read", static_cast<std::int64_t>(room / reading_thread_bytes));
+}
+
+std::uint64_t large_entry_memory(const MemoryLimit& limit) {
+    return std::min(room_within(limit) / 6, port::Limits{}.large_bytes());
 }
 
 std::string memory_remedy(const Config& config) {

@@ -62,6 +62,16 @@ TEST(LargeEntries, WritesThatWaitForReplicasHoldOnlyAsManyAsTheBudgetAllows) {
     EXPECT_TRUE(cluster.put(1, "key", "c", all).ok());
 }
 
+TEST(LargeEntries, ALowRequestLimitDoesNotShrinkTheBudgetBelowItsMinimum) {
+    ClusterOptions cast;
+    cast.limits.requests_in_flight = 16;
+    cast.limits.large_bytes_min = 5 * mib;
+    TestCluster cluster(cast);
+    for (int sibling = 0; sibling < 20; ++sibling) ASSERT_TRUE(cluster.put(1, "key", Bytes(9'000, 'a'), all).ok());
+    cluster.hold_back("write_response");
+    for (int i = 0; i < 30; ++i) EXPECT_TRUE(cluster.put(1, "key", "b", Consistency{Level::count, 1}).ok()) << i;
+}
+
 TEST(LargeEntries, TakeNoMoreSiblingsThanTravel) {
     TestCluster cluster(large_cast());
     ASSERT_TRUE(cluster.put(1, "key", Bytes(4 * mib - 3, 'a'), all).ok());

@@ -319,6 +319,26 @@ TEST(BatchMemory, ValuesThatWaitForTheRestOfTheirBatchCountAsRequestsInFlight) {
     EXPECT_TRUE(node.call(batch).ok());
 }
 
+TEST(BatchMemory, ALargeResultThatWaitsForItsBatchLeavesRoomForOtherKeys) {
+    port::Limits limits;
+    limits.requests_in_flight = 16;
+    TestNode node(limits);
+    port::Request large = TestNode::order_of(port::Call::multi_get, {}), small = large;
+    const std::vector large_items(2, TestNode::order_of(port::Call::get, "key").item);
+    const std::vector small_items(10, TestNode::order_of(port::Call::get, "other").item);
+    large.items = large_items;
+    small.items = small_items;
+    for (char sibling = 'a'; sibling < 'a' + 20; ++sibling) {
+        node.engine->needs_disk = false;
+        ASSERT_TRUE(node.put("key", Bytes(9'000, sibling)).ok());
+        node.engine->needs_disk = true;
+        const port::Ticket waiting = node.send(large);
+        ASSERT_TRUE(node.run_one(port::WorkQueue::read));
+        EXPECT_TRUE(node.call(small).ok()) << sibling;
+        EXPECT_TRUE(node.take(waiting).value().ok()) << sibling;
+    }
+}
+
 TEST(BatchMemory, OneBatchAtATimeMayExceedTheLimitWithManySiblings) {
     port::Limits limits;
     limits.requests_in_flight = 16;

@@ -207,22 +207,25 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
                                                    "the response is too large: request fewer keys at once"));
         return;
     }
-    // A large result counts as several requests. The first of them takes the place of its operation, which now ends.
-    const std::size_t weight = item.values.empty() ? 0 : std::max<std::size_t>(bytes / context_.limits.entry_bytes, 1);
-    if (weight > 1 && !ops_.has_room(batch.table, weight - 1)) {
-        if (oversized_batch_ && oversized_batch_ != op.batch) {
-            kept.failure = failure_of(
-                op, fail(Code::overloaded,
-                         "too many large values are being read at once (limits.requests_in_flight): retry later"));
+    if (bytes > context_.limits.ordinary_bytes()) {
+        if (large_bytes_ + bytes <= context_.limits.large_bytes()) {
+            large_bytes_ += bytes;
+            batch.large_bytes += bytes;
+        } else if (!oversized_batch_) {
+            oversized_batch_ = op.batch;
+        } else if (oversized_batch_ != op.batch) {
+            kept.failure =
+                failure_of(op, fail(Code::overloaded, "too many large values are being read at once: retry later"));
             return;
         }
-        oversized_batch_ = op.batch;
     }
     batch.bytes += bytes;
     kept.keep(item.values);
     kept.context.assign(item.context);
-    batch.kept += weight;
-    for (std::size_t i = 0; i < weight; ++i) ops_.keep_result(batch.table);
+    if (item.values.empty()) return;
+    // The result takes the place of its operation, which now ends.
+    ++batch.kept;
+    ops_.keep_result(batch.table);
 }
 
 void Replies::all_begun(const port::Turn& turn, base::SlotId batch, const port::Request& request) {
@@ -255,6 +258,7 @@ void Replies::send_batch(const port::Turn& turn, base::SlotId id) {
     if (batch.mirror) reply.mirror = &*batch.mirror;
     turn.effects.reply(batch.ticket, reply);
     if (batch.kept != 0) ops_.release_results(batch.table, batch.kept);
+    large_bytes_ -= batch.large_bytes;
     if (oversized_batch_ == id) oversized_batch_.reset();
     batches_.give_back(id);
 }

@@ -1,8 +1,7 @@
 // Limits the memory of the large entries that unfinished requests hold.
 //
 // limits.requests_in_flight bounds the memory of requests only if each has about one value, but a key with many
-// siblings can be a hundred times larger. Such entries together may take half as much as that limit allows for ordinary
-// ones.
+// siblings can be a hundred times larger. Such entries together may take Limits::large_bytes().
 #pragma once
 
 #include <algorithm>
@@ -24,8 +23,8 @@ public:
     /// Returns a copy that applies these limits.
     LargeEntries within(const port::Limits& limits) const {
         LargeEntries out = *this;
-        out.ordinary_bytes_ = 2 * std::uint64_t{limits.entry_bytes};
-        out.budget_bytes_ = std::uint64_t{limits.requests_in_flight} * limits.entry_bytes / 2;
+        out.ordinary_bytes_ = limits.ordinary_bytes();
+        out.budget_bytes_ = limits.large_bytes();
         return out;
     }
 
@@ -38,8 +37,7 @@ public:
         const std::uint64_t earlier = used_->fetch_add(bytes, std::memory_order_relaxed);
         Claim claim(nullptr, [used = used_, bytes](const void*) { used->fetch_sub(bytes, std::memory_order_relaxed); });
         if (earlier < budget_bytes_) return claim;
-        return fail(Code::overloaded,
-                    "too many keys with many siblings are in use at once (limits.requests_in_flight): retry later");
+        return fail(Code::overloaded, "too many keys with many siblings are in use at once: retry later");
     }
 
 private:

@@ -112,6 +112,11 @@ TEST(MemoryNeed, ASmallNodeAdmitsFewerRequestsButStillAFullBatch) {
     }
 }
 
+TEST(MemoryNeed, TheBudgetForLargeEntriesFollowsTheMemoryUpToItsDefault) {
+    EXPECT_EQ(large_entry_memory({256 * mib, true}) / mib, 17u);
+    EXPECT_EQ(large_entry_memory({65'536 * mib, true}), 51'200'000u);
+}
+
 TEST(MemoryNeed, ThereIsOneHeapPer64MebibytesWithinTheLimitOfTheLibrary) {
     EXPECT_EQ(heaps_for(32 * mib, 4), 2u);
     EXPECT_EQ(heaps_for(1024 * mib, 4), 16u);
