@@ -114,6 +114,25 @@ class OlderCopy(unittest.TestCase):
         self.restore()
         self.refused()
 
+    def test_a_refused_copy_stays_refused_without_its_peers_until_the_operator_accepts_it(self):
+        put(self.cluster, 2, [b"key"])
+        self.back_up()
+        self.cluster.restart(2)
+        self.cluster.wait_settled()
+        self.cluster.terminate(2)
+        self.restore()
+        self.refused()
+        self.assertIn("stop all nodes, remove the file `watermark.outdated`", self.cluster.daemons[2].log())
+        for number in (0, 1):
+            self.cluster.terminate(number)
+        self.refused()
+        os.remove(os.path.join(self.data, "watermark.outdated"))
+        for number in (2, 1, 0):
+            self.cluster.restart(number)
+        self.cluster.wait_settled()
+        with self.cluster.store(2) as store:
+            self.assertEqual(lost(store, [b"key"], ALL), [])
+
     def test_if_all_nodes_start_at_once_an_outdated_copy_loses_no_write(self):
         """The whole cluster restarts, so no peer can tell that the third node's data directory is an old copy, and the node starts. Its new
         writes must still not reuse the dots of writes that it made after the copy was taken."""
@@ -360,6 +379,16 @@ class Clone(unittest.TestCase):
                     return said if "another process" in said else None
                 problems.append(wait_until("its word", problem))
             self.assertEqual(sum("is not serving requests" in problem for problem in problems), 1, problems)
+
+    def test_a_paused_node_that_its_clone_has_displaced_stops_serving_and_says_to_keep_its_files(self):
+        with Workspace() as workspace:
+            cluster = Cluster(workspace, 3, **UNHURRIED).start()
+            cluster.pause(2)
+            try:
+                self.clone_of(cluster, cluster.daemons[2].data)
+            finally:
+                cluster.resume(2)
+            wait_until("the original stops serving", lambda: "keep both directories" in (cluster.status(2).problem or ""))
 
     def test_a_clone_copied_from_a_running_node_serves_nothing(self):
         with Workspace() as workspace:

@@ -33,17 +33,8 @@ std::string outdated_words(const RememberedIdentity& past, View consequence) {
 
 Result<void> RememberedIdentity::check_start() const {
     if (verdict.state != DiskVerdict::State::outdated) return {};
-    if (verdict.is_outvoted && verdict.lost_incarnation != 0)
-        return fail(Code::conflict, older_copy_words("incarnation " + incarnation_text(verdict.lost_incarnation),
-                                                     incarnation_text(disk.incarnation)));
-    if (verdict.is_outvoted)
-        return fail(Code::conflict, older_copy_words(lease_text(*this), std::to_string(disk.lease)));
     return fail(Code::conflict,
-                outdated_words(*this,
-                               ". Their data is so much newer that starting from this copy could bring back deleted "
-                               "data. Start this node with an empty data directory instead; it will replace its old "
-                               "identity and be rebuilt from the other replicas. If this copy's data is needed, "
-                               "remove the file `watermark` from node.data_directory to accept that risk"));
+                outdated_words(*this, kit::text(". Starting from it could bring back deleted data", outdated_advice)));
 }
 
 UnconfirmedStart RememberedIdentity::unconfirmed_start(const ledger::State& state) const {
@@ -62,10 +53,8 @@ UnconfirmedStart RememberedIdentity::unconfirmed_start(const ledger::State& stat
 }
 
 std::string RememberedIdentity::refusal() const {
-    return outdated_words(*this,
-                          ". The node has stopped serving, so that it brings back no deleted data. Start it with an "
-                          "empty data directory; it will replace its old identity and be rebuilt from the other "
-                          "replicas");
+    return outdated_words(
+        *this, kit::text(". The node has stopped serving, so that it brings back no deleted data", outdated_advice));
 }
 
 std::string RememberedIdentity::warning() const {
@@ -107,8 +96,9 @@ std::string incarnation_text(std::uint32_t life) {
 
 std::string older_copy_words(View remembered, View known) {
     return kit::text(outdated_beginning, remembered, " of this node, but the copy ends at ", known,
-                     ". Starting from it would bring back deleted data. Start this node with an empty data directory "
-                     "instead; it will replace its old identity and be rebuilt from the other replicas");
+                     ". The node has stopped serving. If a copy of its directory was started while this process was "
+                     "paused or unreachable, keep both directories, because each may hold writes that the other lacks",
+                     outdated_advice);
 }
 
 bool lives_are_noted(const ledger::State& state) {

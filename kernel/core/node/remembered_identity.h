@@ -13,6 +13,12 @@
 
 namespace ashlar::node {
 
+/// The end of every error about a data directory that the members have rejected.
+inline constexpr View outdated_advice =
+    ". Move the node's files aside and start it with an empty data directory; it will replace its old identity and be "
+    "rebuilt from the other replicas. To use these files anyway, stop all nodes, remove the file `watermark.outdated` "
+    "from node.data_directory if it exists, and start this node first";
+
 /// What a starting node has learned from the members about its earlier runs.
 struct RememberedIdentity {
     bool is_answered = false;   ///< At least one member has answered.
@@ -52,7 +58,8 @@ inline constexpr std::uint8_t protocol_of_noted_leases = 15;
 wire::Message noted_lease(const ledger::Address& noted, WallTime last_contact);
 /// Formats an incarnation. For example, "2.5" is start 5 of incarnation 2.
 std::string incarnation_text(std::uint32_t life);
-/// Returns the error for an outdated data directory, given what the members remember and what the disk knows.
+/// Returns the error for a running node that a later incarnation has superseded, given what the members remember and
+/// what the disk knows.
 std::string older_copy_words(View remembered, View known);
 /// Whether the node metadata records an incarnation for every other member, as it does once all support that format.
 bool lives_are_noted(const ledger::State& state);

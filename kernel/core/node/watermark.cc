@@ -51,11 +51,11 @@ Result<void> write_watermark(Disk& disk, const Watermark& watermark) {
 }
 
 /// Returns no watermark if the file is missing, damaged or of a later format.
-Result<std::optional<Watermark>> read_watermark(Disk& disk) {
+Result<std::optional<Watermark>> read_watermark(Disk& disk, const std::string& name = watermark_name) {
     const std::optional<Watermark> none;
-    const auto bytes = base::read_whole_file(disk, watermark_name, watermark_bytes_max);
+    const auto bytes = base::read_whole_file(disk, name, watermark_bytes_max);
     if (!bytes && (bytes.error().code == Code::not_found || bytes.error().code == Code::corrupt)) return none;
-    if (!bytes) return fail(bytes.error().code, kit::text(watermark_name, ": ", bytes.error().detail));
+    if (!bytes) return fail(bytes.error().code, kit::text(name, ": ", bytes.error().detail));
     if (bytes->size() < sizeof(std::uint64_t)) return none;
     const View body = View(*bytes).substr(0, bytes->size() - sizeof(std::uint64_t));
     if (kit::load<std::uint64_t>(body.data() + body.size()) != kit::checksum(body)) return none;
@@ -69,8 +69,11 @@ Result<std::optional<Watermark>> read_watermark(Disk& disk) {
     return in.done() ? std::optional(watermark) : none;
 }
 
-bool is_marked_outdated(Disk& disk) {
-    const auto bytes = base::read_whole_file(disk, std::string(WatermarkFiles::outdated_name), watermark_bytes_max);
+/// A mark that a former identity has left behind does not count, but one that cannot be read does.
+bool is_marked_outdated(Disk& disk, NodeId node) {
+    const std::string name(WatermarkFiles::outdated_name);
+    if (const auto mark = read_watermark(disk, name); mark && *mark) return (*mark)->node == node;
+    const auto bytes = base::read_whole_file(disk, name, watermark_bytes_max);
     return bytes || bytes.error().code != Code::not_found;
 }
 
@@ -107,6 +110,10 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
                     kit::text("the directory engine/ in node.data_directory belongs to node ",
                               kit::hex16((*inner)->node.value), ", but the node metadata belongs to node ",
                               kit::hex16(state.node.value), ", so the wrong disk may be mounted", mismatch_advice));
+    if (!*outer && is_marked_outdated(node_files_, state.node))
+        return fail(Code::conflict, kit::text("the data directory is an outdated copy, as the other members have told "
+                                              "this node before. Starting from it could bring back deleted data",
+                                              outdated_advice));
     for (std::optional<Watermark>* watermark : {&*outer, &*inner}) {
         if (*watermark && ((*watermark)->node != state.node || (*watermark)->engine != state.engine))
             watermark->reset();
@@ -116,14 +123,6 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
                                   "it is older than the node's other files, so the node would reuse version numbers",
                                   mismatch_advice));
     }
-    if (!*outer && *inner && is_marked_outdated(node_files_))
-        return fail(
-            Code::conflict,
-            kit::text("the data directory is an outdated copy, as the other members told this node when it last "
-                      "ran. Starting from it could bring back deleted data. Start this node with an empty data "
-                      "directory instead; it will replace its old identity and be rebuilt from the other "
-                      "replicas. If this copy's data is needed, remove the file `",
-                      outdated_name, "` from node.data_directory to accept that risk"));
     // If only the watermark in engine/ exists, an operator has removed the other one to accept an outdated engine.
     if (!*outer) return *inner ? EngineKeeps::nothing : EngineKeeps::unproven;
     const Watermark& last = **outer;

@@ -135,7 +135,13 @@ Result<void> NodeHost::make_node(const Start& start) {
     if (!last_run) return last_run.error();
     auto past = transports_.check_identity(ledger_.state(), clients_at_, *last_run, wall_now(),
                                            node_limits(config_).tombstone_grace);
-    if (!past) return past.error();
+    if (!past) {
+        // The mark makes the next start fail too, even if no member is in reach then.
+        if (const auto marked = watermarks_.mark_outdated(); !marked)
+            log_.write(LogLevel::warn, "cannot mark the data directory as outdated, so keep this node stopped: " +
+                                           marked.error().detail);
+        return past.error();
+    }
     if (past->is_older()) log_.write(LogLevel::warn, past->warning());
     if (ledger_.state().agreed.members().size() == 1) past->wall = start.written;
     const node::EngineKeeps keeps = plugins_.engine_keeps();

@@ -128,6 +128,15 @@ TEST_F(Watermarks, ADirectoryThatWasMarkedAsOutdatedIsRefusedUntilTheOperatorAcc
     EXPECT_EQ(*check(), EngineKeeps::nothing);
 }
 
+TEST_F(Watermarks, TheMarkHoldsAfterAnEngineConversionButNotForANewIdentity) {
+    ASSERT_TRUE(files_.write_both(last_));
+    ASSERT_TRUE(files_.detach_engine());
+    ASSERT_TRUE(files_.mark_outdated());
+    expect_refusal("stop all nodes, remove the file `watermark.outdated`");
+    ++state_.node.value;
+    EXPECT_TRUE(check());
+}
+
 TEST_F(Watermarks, AnIdleNodeRewritesItsWatermarkOnceAfterHalfOfTheTombstoneGracePeriod) {
     port::Works works;
     ledger::Changes changes{*stage_.ledger, works};
