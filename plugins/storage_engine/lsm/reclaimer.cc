@@ -95,6 +95,7 @@ std::optional<Compaction> Reclaimer::pick(const Situation& situation, Compaction
 
 /// Tidying may rewrite a thirtieth of the data in a day, or 16 full files if that is more.
 bool Reclaimer::has_daily_budget(const Situation& situation) {
+    tidied_.since = std::min(tidied_.since, situation.now);  // A clock that is set back does not end the day.
     if (has_passed(a_day, tidied_.since, situation.now)) tidied_ = {situation.now, 0};
     const auto& levels = situation.version.level_bytes;
     return tidied_.bytes <

@@ -120,6 +120,8 @@ TEST_F(Reclaiming, RestartsDoNotRenewTheDailyLimit) {
         idle(1);
         EXPECT_EQ(fact("compacted_bytes"), 0) << start;
     }
+    maintain(now + seconds(-5 * 3600));
+    EXPECT_EQ(fact("compacted_bytes"), 0) << "nor does a clock that is set back";
     idle(24);
     EXPECT_GT(fact("compacted_bytes"), 0) << "the next day has a limit of its own";
 }
