@@ -176,8 +176,9 @@ port::Objection admit_request(const AdmissionContext& gate, const port::Turn& tu
             "each_quorum or a number of replicas");
     }
     if (request.items.size() > gate.limits.batch_items) {
-        return invalid(Reason::request_too_large, kit::text(request.items.size(), " items exceed the batch limit of ",
-                                                            gate.limits.batch_items, " (limits.batch_items)"));
+        return invalid(Reason::request_too_large,
+                       kit::text(request.items.size(), " items exceed the batch limit of ", gate.limits.batch_items,
+                                 " (limits.batch_items), which is at most limits.requests_in_flight"));
     }
     return {};
 }

@@ -70,8 +70,8 @@ Error Operations::no_room(const port::Table& table, std::size_t more) const {
     const std::uint32_t limit = context_.limits.requests_in_flight;
     const std::size_t used = waiting() + kept_results_;
     if (used + more <= limit) return shares_.refusal(table.id, table.name, limit);
-    return fail(Code::overloaded,
-                kit::text(used, " requests are in flight, and the limit is ", limit, " (limits.requests_in_flight)"));
+    return fail(Code::overloaded, kit::text(used, " requests are in flight, and ", more,
+                                            " more would exceed the limit of ", limit, " (limits.requests_in_flight)"));
 }
 
 void Operations::park(base::SlotId id) {

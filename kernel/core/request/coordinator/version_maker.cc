@@ -29,7 +29,7 @@ port::Objection admit_size(const Reading& reading, std::size_t bytes) {
     if (bytes + entry_head_room <= wire::entry_bytes_max) return {};
     return port::reject(Code::invalid_request, wire::Reason::siblings_too_large,
                         kit::text("the key has ", reading.values, " siblings totalling ", bytes,
-                                  " bytes with this value, over the limit of ", wire::entry_bytes_max,
+                                  " bytes with this value, over the limit of ", wire::entry_bytes_max - entry_head_room,
                                   " bytes that can be sent between nodes", siblings_advice));
 }
 
