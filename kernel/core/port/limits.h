@@ -20,7 +20,9 @@ struct Limits {
     std::uint64_t scan_bytes = 64ull << 20;  ///< The memory for clients' scans. Other nodes' scans get the same amount.
     std::uint32_t scan_threads = 16;  ///< The reading threads that scans may occupy, which follows from threads.read.
     std::uint32_t requests_in_flight = 10'000;  ///< The maximum number of requests waiting for the disk or peers.
-    std::uint64_t large_bytes_min = 0;          ///< The minimum of large_bytes(), derived from the node's memory.
+    /// The memory for entries above ordinary_bytes() in unfinished requests. The results that wait in batches get the
+    /// same amount. It follows from the node's memory, and is not a setting.
+    std::uint64_t large_bytes = 50ull << 20;
     /// No backup starts with less free disk space, because its checkpoint retains files that compaction replaces.
     std::uint64_t backup_room_bytes = 0;
     std::uint64_t hint_bytes = 1ull << 30;  ///< The space for hints.
@@ -53,10 +55,6 @@ struct Limits {
 
     /// An entry above this size needs more memory than requests_in_flight allows for, usually because of its siblings.
     std::uint64_t ordinary_bytes() const { return 2 * std::uint64_t{entry_bytes}; }
-    /// The memory for such entries in unfinished requests. The results that wait in batches get the same amount.
-    std::uint64_t large_bytes() const {
-        return std::max(std::uint64_t{requests_in_flight} * entry_bytes / 2, large_bytes_min);
-    }
     /// The limit for a key and a value that was merged from siblings, which is what the key could hold as siblings.
     std::uint32_t merged_bytes() const {
         const std::uint64_t as_siblings = std::uint64_t{entry_bytes} * siblings_refuse;

@@ -165,7 +165,7 @@ Result<void> NodeHost::make_node(const Start& start) {
     parts.meter = &meter_;
     parts.random = &random_;
     parts.limits = node_limits(config_);
-    parts.limits.large_bytes_min = large_entry_memory(memory_share(config_));
+    parts.limits.large_bytes = large_entry_memory(config_, memory_share(config_));
     parts.identity = self_;
     parts.cluster = transports_.rules();
     parts.consensus.replace_dead_node_after = config_.section("cluster").duration("replace_dead_node_after");

@@ -8,6 +8,7 @@
 #include "host/config/limits.h"
 #include "host/os/cgroup.h"
 #include "kit/text.h"
+#include "wire/frame.h"
 
 namespace ashlar::host {
 namespace {
@@ -23,9 +24,6 @@ constexpr std::uint64_t handshakes_bytes = 32 * mebibyte;
 /// The memory of one I/O thread, for the three batches that it exchanges with the loop (see host/api/io_thread.h).
 constexpr std::uint64_t io_thread_bytes = 8 * mebibyte;
 
-/// What a thread needs while it reads and joins an entry with as many siblings as are allowed.
-constexpr std::uint64_t reading_thread_bytes = 4 * mebibyte;
-
 /// Leaves room for a batch of the largest size and some single requests.
 constexpr std::int64_t requests_min = 1280;
 
@@ -34,6 +32,13 @@ std::uint64_t number_in(const std::string& path) {
     std::uint64_t out = 0;
     std::ifstream(path) >> out;
     return out;
+}
+
+/// Returns what a thread needs while it reads and joins an entry with as many siblings as are allowed.
+std::uint64_t reading_thread_bytes(const Config& config) {
+    const auto largest =
+        static_cast<std::uint64_t>(config.number("limits.entry_bytes") * config.number("limits.siblings_refuse"));
+    return 4 * std::clamp<std::uint64_t>(largest, mebibyte, wire::entry_bytes_max);
 }
 
 /// Returns the memory that is left after code and stacks.
@@ -111,11 +116,14 @@ void fit_memory(Config& config, const MemoryLimit& limit) {
     // Each request in flight may hold an entry, and each key of a batch is a request.
     lower_count("limits.requests_in_flight",
                 std::max(static_cast<std::int64_t>(room / 3) / config.number("limits.entry_bytes"), requests_min));
-    lower_count("threads.read", static_cast<std::int64_t>(room / reading_thread_bytes));
+    lower_count("threads.read",
+                static_cast<std::int64_t>(std::max<std::uint64_t>(room / reading_thread_bytes(config), 2)));
 }
 
-std::uint64_t large_entry_memory(const MemoryLimit& limit) {
-    return std::min(room_within(limit) / 6, port::Limits{}.large_bytes());
+std::uint64_t large_entry_memory(const Config& config, const MemoryLimit& limit) {
+    const port::Limits limits = node_limits(config);
+    const std::uint64_t for_requests = std::uint64_t{limits.requests_in_flight} * limits.entry_bytes;
+    return std::min(std::max(limits.large_bytes, for_requests / 2), room_within(limit) / 6);
 }
 
 std::string memory_remedy(const Config& config) {

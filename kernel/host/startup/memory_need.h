@@ -29,8 +29,8 @@ MemoryLimit memory_share(const Config& config);
 /// With more, it shrinks only an engine's defaults that exceed both 1 GiB and a quarter of the memory.
 void fit_memory(Config& config, const MemoryLimit& limit);
 
-/// Returns the memory that requests for keys with many siblings may use, however low limits.requests_in_flight is.
-std::uint64_t large_entry_memory(const MemoryLimit& limit);
+/// Returns the memory that requests for keys with many siblings may use (port::Limits::large_bytes).
+std::uint64_t large_entry_memory(const Config& config, const MemoryLimit& limit);
 
 /// Names the settings to lower when the node has too little memory.
 std::string memory_remedy(const Config& config);

@@ -42,7 +42,7 @@ TEST(LargeEntries, AreReadAndScannedThroughEveryNode) {
 TEST(LargeEntries, WritesThatWaitForReplicasHoldOnlyAsManyAsTheBudgetAllows) {
     ClusterOptions cast;
     cast.limits.entry_bytes = 1000;
-    cast.limits.requests_in_flight = 100;
+    cast.limits.large_bytes = 50'000;
     TestCluster cluster(cast);
     for (int sibling = 0; sibling < 20; ++sibling) ASSERT_TRUE(cluster.put(1, "key", Bytes(900, 'a'), all).ok());
     cluster.hold_back("write_response");
@@ -62,10 +62,9 @@ TEST(LargeEntries, WritesThatWaitForReplicasHoldOnlyAsManyAsTheBudgetAllows) {
     EXPECT_TRUE(cluster.put(1, "key", "c", all).ok());
 }
 
-TEST(LargeEntries, ALowRequestLimitDoesNotShrinkTheBudgetBelowItsMinimum) {
+TEST(LargeEntries, ALowRequestLimitDoesNotShrinkTheBudget) {
     ClusterOptions cast;
     cast.limits.requests_in_flight = 16;
-    cast.limits.large_bytes_min = 5 * mib;
     TestCluster cluster(cast);
     for (int sibling = 0; sibling < 20; ++sibling) ASSERT_TRUE(cluster.put(1, "key", Bytes(9'000, 'a'), all).ok());
     cluster.hold_back("write_response");

@@ -86,7 +86,8 @@ TEST_F(ReplicaRoom, WhatMemoryCannotTellWaitsForALaneOrStaysUnknown) {
 
 TEST_F(ReplicaRoom, ALargeEntryIsNotKeptForTheLoopWhileOthersUseUpTheBudget) {
     stage.engine->needs_disk = true;
-    limits.entry_bytes = limits.requests_in_flight = 4;
+    limits.entry_bytes = 4;
+    limits.large_bytes = 8;
     const auto read = [&] {
         EXPECT_FALSE(replica.read(turn(), {base::SlotId{1, 1}, key("key"), true}));
         run_lanes();

@@ -322,6 +322,7 @@ TEST(BatchMemory, ValuesThatWaitForTheRestOfTheirBatchCountAsRequestsInFlight) {
 TEST(BatchMemory, ALargeResultThatWaitsForItsBatchLeavesRoomForOtherKeys) {
     port::Limits limits;
     limits.requests_in_flight = 16;
+    limits.large_bytes = 80'000;
     TestNode node(limits);
     port::Request large = TestNode::order_of(port::Call::multi_get, {}), small = large;
     const std::vector large_items(2, TestNode::order_of(port::Call::get, "key").item);
@@ -342,6 +343,7 @@ TEST(BatchMemory, ALargeResultThatWaitsForItsBatchLeavesRoomForOtherKeys) {
 TEST(BatchMemory, OneBatchAtATimeMayExceedTheLimitWithManySiblings) {
     port::Limits limits;
     limits.requests_in_flight = 16;
+    limits.large_bytes = 80'000;
     TestNode node(limits);
     for (char sibling = 'a'; sibling < 'a' + 20; ++sibling) ASSERT_TRUE(node.put("key", Bytes(9'000, sibling)).ok());
     node.engine->needs_disk = true;

@@ -17,7 +17,7 @@ struct Batch {
     std::size_t left = 0;   ///< answers that are still out
     std::size_t bytes = 0;  ///< gathered so far
     std::size_t kept = 0;   ///< The requests in flight that its answers count as (Operations::keep_result).
-    /// The part of `bytes` that counts against Limits::large_bytes().
+    /// The part of `bytes` that counts against Limits::large_bytes.
     std::size_t large_bytes = 0;
 
     void clear() {

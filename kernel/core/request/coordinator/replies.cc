@@ -208,7 +208,7 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
         return;
     }
     if (bytes > context_.limits.ordinary_bytes()) {
-        if (large_bytes_ + bytes <= context_.limits.large_bytes()) {
+        if (large_bytes_ + bytes <= context_.limits.large_bytes) {
             large_bytes_ += bytes;
             batch.large_bytes += bytes;
         } else if (!oversized_batch_) {

@@ -1,7 +1,7 @@
 // Limits the memory of the large entries that unfinished requests hold.
 //
 // limits.requests_in_flight bounds the memory of requests only if each has about one value, but a key with many
-// siblings can be a hundred times larger. Such entries together may take Limits::large_bytes().
+// siblings can be a hundred times larger. Such entries together may take Limits::large_bytes.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +24,7 @@ public:
     LargeEntries within(const port::Limits& limits) const {
         LargeEntries out = *this;
         out.ordinary_bytes_ = limits.ordinary_bytes();
-        out.budget_bytes_ = limits.large_bytes();
+        out.budget_bytes_ = limits.large_bytes;
         return out;
     }
 

@@ -112,9 +112,20 @@ TEST(MemoryNeed, ASmallNodeAdmitsFewerRequestsButStillAFullBatch) {
     }
 }
 
-TEST(MemoryNeed, TheBudgetForLargeEntriesFollowsTheMemoryUpToItsDefault) {
-    EXPECT_EQ(large_entry_memory({256 * mib, true}) / mib, 17u);
-    EXPECT_EQ(large_entry_memory({65'536 * mib, true}), 51'200'000u);
+TEST(MemoryNeed, TheBudgetForLargeEntriesFollowsTheMemoryAndNotALowRequestLimit) {
+    const auto config = Config::make(kernel_schema(), {{"limits.requests_in_flight", "16", "command line", false}});
+    ASSERT_TRUE(config);
+    EXPECT_EQ(large_entry_memory(*config, {256 * mib, true}) / mib, 17u);
+    EXPECT_EQ(large_entry_memory(*config, {65'536 * mib, true}) / mib, 50u);
+}
+
+TEST(MemoryNeed, LargerEntriesGetFewerReadingThreadsAndNoLargerBudgetOnASmallNode) {
+    auto config = Config::make(kernel_schema(), {{"limits.entry_bytes", "100 KiB", "command line", false}});
+    ASSERT_TRUE(config);
+    EXPECT_EQ(large_entry_memory(*config, {65'536 * mib, true}), 512'000'000u);
+    fit_memory(*config, {256 * mib, true});
+    EXPECT_EQ(config->number("threads.read"), 3);
+    EXPECT_EQ(large_entry_memory(*config, {256 * mib, true}) / mib, 17u);
 }
 
 TEST(MemoryNeed, ThereIsOneHeapPer64MebibytesWithinTheLimitOfTheLibrary) {
