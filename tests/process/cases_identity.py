@@ -123,6 +123,8 @@ class OlderCopy(unittest.TestCase):
         self.restore()
         self.refused()
         self.assertIn("stop all nodes, remove the file `watermark.outdated`", self.cluster.daemons[2].log())
+        os.remove(os.path.join(self.data, "watermark.outdated"))
+        self.refused()  # The peers are still running, so they reject the copy again.
         for number in (0, 1):
             self.cluster.terminate(number)
         self.refused()

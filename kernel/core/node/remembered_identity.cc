@@ -95,9 +95,9 @@ std::string incarnation_text(std::uint32_t life) {
 }
 
 std::string older_copy_words(View remembered, View known) {
-    return kit::text(outdated_beginning, remembered, " of this node, but the copy ends at ", known,
+    return kit::text(outdated_beginning, remembered, " of this node, but this directory ends at ", known,
                      ". The node has stopped serving. If a copy of its directory was started while this process was "
-                     "paused or unreachable, keep both directories, because each may hold writes that the other lacks",
+                     "paused or unreachable, keep both directories",
                      outdated_advice);
 }
 

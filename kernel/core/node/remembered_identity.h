@@ -15,9 +15,11 @@ namespace ashlar::node {
 
 /// The end of every error about a data directory that the members have rejected.
 inline constexpr View outdated_advice =
-    ". Move the node's files aside and start it with an empty data directory; it will replace its old identity and be "
-    "rebuilt from the other replicas. To use these files anyway, stop all nodes, remove the file `watermark.outdated` "
-    "from node.data_directory if it exists, and start this node first";
+    ". If the wrong disk is mounted, mount the right one. Otherwise, while a majority of the members is running, move "
+    "this node's files aside and start it with an empty data directory; it will replace its old identity and be "
+    "rebuilt from the other replicas. Keep the files, which may hold writes that no other node has. To use them "
+    "anyway, stop all nodes, remove the file `watermark.outdated` from each rejected directory, and start those nodes "
+    "first";
 
 /// What a starting node has learned from the members about its earlier runs.
 struct RememberedIdentity {

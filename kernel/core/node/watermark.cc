@@ -69,7 +69,7 @@ Result<std::optional<Watermark>> read_watermark(Disk& disk, const std::string& n
     return in.done() ? std::optional(watermark) : none;
 }
 
-/// A mark that a former identity has left behind does not count, but one that cannot be read does.
+/// A mark that a former identity has left behind does not count, but one that is empty or unreadable does.
 bool is_marked_outdated(Disk& disk, NodeId node) {
     const std::string name(WatermarkFiles::outdated_name);
     if (const auto mark = read_watermark(disk, name); mark && *mark) return (*mark)->node == node;
@@ -111,9 +111,10 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
                               kit::hex16((*inner)->node.value), ", but the node metadata belongs to node ",
                               kit::hex16(state.node.value), ", so the wrong disk may be mounted", mismatch_advice));
     if (!*outer && is_marked_outdated(node_files_, state.node))
-        return fail(Code::conflict, kit::text("the data directory is an outdated copy, as the other members have told "
-                                              "this node before. Starting from it could bring back deleted data",
-                                              outdated_advice));
+        return fail(Code::conflict,
+                    kit::text("the data directory is an outdated copy, which the other members rejected "
+                              "earlier. Starting from it could bring back deleted data",
+                              outdated_advice));
     for (std::optional<Watermark>* watermark : {&*outer, &*inner}) {
         if (*watermark && ((*watermark)->node != state.node || (*watermark)->engine != state.engine))
             watermark->reset();
@@ -151,8 +152,10 @@ Result<LastRun> WatermarkFiles::last_run(const ledger::State& state, std::uint64
 }
 
 Result<void> WatermarkFiles::mark_outdated() const {
-    const auto renamed = node_files_.rename(watermark_name, std::string(outdated_name));
-    return renamed ? node_files_.sync_directory("") : renamed;
+    const std::string mark(outdated_name);
+    auto marked = node_files_.rename(watermark_name, mark);
+    if (!marked && marked.error().code == Code::not_found) marked = base::write_whole_file(node_files_, mark, {});
+    return marked ? node_files_.sync_directory("") : marked;
 }
 
 Result<void> WatermarkFiles::write(const Watermark& watermark) const {

@@ -120,7 +120,7 @@ Result<void> NodeHost::open_engine() {
         engine_kept_ = *kept;
         if (engine_kept_ == node::EngineKeeps::nothing)
             log_.write(LogLevel::warn,
-                       "the file `watermark` was removed, so engine/ may lack acknowledged writes: "
+                       "the watermark was removed, so engine/ may lack acknowledged writes: "
                        "in a cluster, anti-entropy now restores them from the other replicas");
     }
     const bool is_data_kept = engine_kept_ != node::EngineKeeps::nothing;
@@ -135,16 +135,16 @@ Result<void> NodeHost::make_node(const Start& start) {
     if (!last_run) return last_run.error();
     auto past = transports_.check_identity(ledger_.state(), clients_at_, *last_run, wall_now(),
                                            node_limits(config_).tombstone_grace);
-    if (!past) {
+    const node::EngineKeeps keeps = plugins_.engine_keeps();
+    if (!past && keeps == node::EngineKeeps::all) {
         // The mark makes the next start fail too, even if no member is in reach then.
         if (const auto marked = watermarks_.mark_outdated(); !marked)
             log_.write(LogLevel::warn, "cannot mark the data directory as outdated, so keep this node stopped: " +
                                            marked.error().detail);
-        return past.error();
     }
+    if (!past) return past.error();
     if (past->is_older()) log_.write(LogLevel::warn, past->warning());
     if (ledger_.state().agreed.members().size() == 1) past->wall = start.written;
-    const node::EngineKeeps keeps = plugins_.engine_keeps();
     if (auto begun = node::start_incarnation(ledger_, engine_kept_, node::lease_block, *past); !begun)
         return begun.error();
     node::Parts parts;

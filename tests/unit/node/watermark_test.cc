@@ -126,6 +126,8 @@ TEST_F(Watermarks, ADirectoryThatWasMarkedAsOutdatedIsRefusedUntilTheOperatorAcc
     expect_refusal("remove the file `watermark.outdated`");
     ASSERT_TRUE(node_files_.remove("watermark.outdated"));
     EXPECT_EQ(*check(), EngineKeeps::nothing);
+    ASSERT_TRUE(files_.mark_outdated()) << "the members can reject the directory again before it has a new watermark";
+    expect_refusal("remove the file `watermark.outdated`");
 }
 
 TEST_F(Watermarks, TheMarkHoldsAfterAnEngineConversionButNotForANewIdentity) {
