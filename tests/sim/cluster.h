@@ -322,6 +322,8 @@ private:
     bool is_buried_nameless_ = false;      ///< the members were restarted before any had stored its name
     std::uint32_t refusals_ = 0;           ///< how often such a plan was tried
     bool is_altered_made_ = false;
+    std::uint32_t alters_in_flight_ = 0;
+    bool alters_overlap_ = false;
     std::optional<std::uint32_t> replicas_;  ///< of the table `altered`, if that is certain
 };
 

@@ -127,6 +127,7 @@ void Cluster::alter() {
     port::AdminRequest order{make};
     if (is_altered_made_) order.call = port::AlterTable{altered_table, {{"replicas", kit::text(replicas)}}};
     ring_busy_ = true;
+    alters_overlap_ = ++alters_in_flight_ > 1;
     const std::optional<std::uint32_t> before = std::exchange(replicas_, std::nullopt);
     machine.administer(std::move(order), [this, replicas, before](const OwnedAnswer& answer) {
         ring_busy_ = false;
@@ -135,6 +136,8 @@ void Cluster::alter() {
                     answer.failure.error.detail);
         const Code code = answer.failure.error.code;
         is_altered_made_ = is_altered_made_ || done || code == Code::conflict;
+        --alters_in_flight_;
+        if (alters_overlap_) return;  // Concurrent changes can take effect in any order.
         if (done) replicas_ = replicas;
         if (answer.kind == OwnedAnswer::Kind::failure && (code == Code::unavailable || code == Code::not_found))
             replicas_ = before;

@@ -68,6 +68,7 @@ def replay(program: str, path: pathlib.Path) -> bool:
 
 
 def explore(program: str, path: pathlib.Path, counts: dict[str, int], first: int, jobs: int) -> bool:
+    path.open("a", encoding="utf-8").close()  # Creates the list if it is new.
     is_clean = True
     for mode, count in counts.items():
         options = MODES[mode][0]
