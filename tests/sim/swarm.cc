@@ -60,15 +60,24 @@ void draw_machine(Swarm& swarm, SeededRandom& random) {
     swarm.limits.tombstone_grace = milliseconds(static_cast<std::int64_t>(500 + random.below(20'000)));
     // So few that most keys lose past actors within a run.
     swarm.limits.context_actors = static_cast<std::uint32_t>(1 + swarm.limits.tombstone_grace.us / 1000 % 4);
-    swarm.engine_settings = {{"memtable_bytes", "64KiB"},    {"log_segment_bytes", "16KiB"},
-                             {"log_reserve_bytes", "4KiB"},  {"block_bytes", "512"},
-                             {"block_cache_bytes", "16KiB"}, {"index_cache_bytes", "8KiB"},
-                             {"table_bytes", "16KiB"},       {"l0_compact_tables", "2"},
-                             {"l0_stop_tables", "6"},        {"level_base_bytes", "64KiB"},
-                             {"level_ratio", "2"},           {"disk_reserve_bytes", "64KiB"},
-                             {"manifest_bytes", "4KiB"},     {"sweep_interval", "1s"},
-                             {"partitions", "64"},           {"initial_ranges", "256"},
-                             {"clock_pairs_max", "1000"},    {"compression", random.one_in(2) ? "lz4" : "none"}};
+    swarm.engine_settings = {{"memtable_bytes", "64KiB"},
+                             {"log_segment_bytes", "16KiB"},
+                             {"log_reserve_bytes", "4KiB"},
+                             {"block_bytes", "512"},
+                             {"block_cache_bytes", "16KiB"},
+                             {"index_cache_bytes", "8KiB"},
+                             {"table_bytes", "16KiB"},
+                             {"l0_compact_tables", "2"},
+                             {"l0_stop_tables", "6"},
+                             {"level_base_bytes", "64KiB"},
+                             {"level_ratio", "2"},
+                             {"disk_reserve_bytes", "64KiB"},
+                             {"manifest_bytes", "4KiB"},
+                             {"sweep_interval", "1s"},
+                             {"partitions", "64"},
+                             {"initial_ranges", "256"},
+                             {"clock_pairs_max", "1000"},
+                             {"compression", random.one_in(2) ? "lz4" : "none"}};
 }
 
 }  // namespace
@@ -119,19 +128,20 @@ Bytes Swarm::key(std::uint64_t number) const {
 }
 
 std::string Swarm::describe() const {
-    return kit::text(
-        clients, " clients on ", keys, " keys, think ", think.us, " us, values ", value_bytes, " bytes; get ", get,
-        " blind ", put_blind, " context ", put_context, " overwrite ", put_overwrite, " remove ", remove, " put_if ",
-        put_if, " multi ", multi, " scan ", scan, " exists ", exists, "; ids ", with_request_id, hasty ? " hasty" : "",
-        " ttl ", with_ttl, "; sync ", sync_always, "/", sync_interval, "/", sync_never, " interval ",
-        limits.sync_interval.us, " us; lanes ", lane_delay_max.us, " us, turns ", turn_delay_max.us, " us, foggy ",
-        foggy, ", siblings ", limits.siblings_refuse, ", waiting ", limits.requests_in_flight, "; crash ",
-        crash_every.us, " us, stop ", clean_stop_every.us, " us, clock ", clock_jump_every.us, " us, full ",
-        full_disk_every.us, " us, sync failure ", sync_failure, ", write failure ", write_failure, ", read failure ",
-        read_failure, ", inside ", crash_inside_work, "; buckets of ", limits.keys_per_bucket, ", batches of ",
-        limits.tracked_keys_most, ", verified in ", limits.verify_interval.us, " us",
-        merge == 0 ? std::string() : kit::text("; merge ", merge, " on ", merged_keys),
-        list == 0 ? std::string() : kit::text("; list ", list, " of ", groups, " groups, touch ", touch));
+    return kit::text(clients, " clients on ", keys, " keys, think ", think.us, " us, values ", value_bytes,
+                     " bytes; get ", get, " blind ", put_blind, " context ", put_context, " overwrite ", put_overwrite,
+                     " remove ", remove, " put_if ", put_if, " multi ", multi, " scan ", scan, " exists ", exists,
+                     "; ids ", with_request_id, hasty ? " hasty" : "", " ttl ", with_ttl, "; sync ", sync_always, "/",
+                     sync_interval, "/", sync_never, " interval ", limits.sync_interval.us, " us; lanes ",
+                     lane_delay_max.us, " us, turns ", turn_delay_max.us, " us, foggy ", foggy, ", siblings ",
+                     limits.siblings_refuse, ", waiting ", limits.requests_in_flight, "; crash ", crash_every.us,
+                     " us, stop ", clean_stop_every.us, " us, clock ", clock_jump_every.us, " us, full ",
+                     full_disk_every.us, " us, sync failure ", sync_failure, ", write failure ", write_failure,
+                     ", read failure ", read_failure, ", inside ", crash_inside_work, "; buckets of ",
+                     limits.keys_per_bucket, ", batches of ", limits.tracked_keys_most, ", verified in ",
+                     limits.verify_interval.us, " us",
+                     merge == 0 ? std::string() : kit::text("; merge ", merge, " on ", merged_keys),
+                     list == 0 ? std::string() : kit::text("; list ", list, " of ", groups, " groups, touch ", touch));
 }
 
 }  // namespace ashlar::sim
