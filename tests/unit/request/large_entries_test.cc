@@ -2,6 +2,8 @@
 // would grow too large.
 #include <gtest/gtest.h>
 
+#include <array>
+
 #include "kit/text.h"
 #include "test_cluster.h"
 #include "wire/frame.h"
@@ -17,6 +19,23 @@ ClusterOptions large_cast() {
     cast.limits.page_bytes = 64 * mib;
     cast.limits.scan_bytes = 256 * mib;
     return cast;
+}
+
+/// Sends ten copies of the request while the replicas' responses are delayed, and returns how many succeed.
+std::size_t admitted_of_ten(TestCluster& cluster, const port::Request& request, const char* delayed) {
+    cluster.hold_back(delayed);
+    std::array<port::Ticket, 10> tickets;
+    for (port::Ticket& ticket : tickets) ticket = cluster.at(1).send(request);
+    cluster.run(milliseconds(10));
+    cluster.let_go();
+    cluster.run(milliseconds(100));
+    std::size_t admitted = 0;
+    for (const port::Ticket ticket : tickets) {
+        const Answer answer = cluster.at(1).take(ticket).value();
+        admitted += answer.ok() ? 1 : 0;
+        EXPECT_TRUE(answer.ok() || (answer.failure->error.code == Code::overloaded && answer.failure->retry_safe));
+    }
+    return admitted;
 }
 
 TEST(LargeEntries, AreReadAndScannedThroughEveryNode) {
@@ -45,18 +64,7 @@ TEST(LargeEntries, WritesThatWaitForReplicasHoldOnlyAsManyAsTheBudgetAllows) {
     cast.limits.large_bytes = 50'000;
     TestCluster cluster(cast);
     for (int sibling = 0; sibling < 20; ++sibling) ASSERT_TRUE(cluster.put(1, "key", Bytes(900, 'a'), all).ok());
-    cluster.hold_back("write_response");
-    std::vector<port::Ticket> tickets;
-    for (int i = 0; i < 10; ++i) tickets.push_back(cluster.at(1).send(TestNode::put_request("key", "b")));
-    cluster.run(milliseconds(10));
-    cluster.let_go();
-    cluster.run(milliseconds(100));
-    std::size_t stored = 0;
-    for (const port::Ticket ticket : tickets) {
-        const Answer answer = cluster.at(1).take(ticket).value();
-        stored += answer.ok() ? 1 : 0;
-        EXPECT_TRUE(answer.ok() || (answer.failure->error.code == Code::overloaded && answer.failure->retry_safe));
-    }
+    const std::size_t stored = admitted_of_ten(cluster, TestNode::put_request("key", "b"), "write_response");
     EXPECT_EQ(stored, 3u) << "the third entry of 19 KB exceeds the budget of 50 KB";
     EXPECT_EQ(cluster.get(2, "key", all).item.values.size(), 20 + stored);
     EXPECT_TRUE(cluster.put(1, "key", "c", all).ok());
@@ -69,6 +77,33 @@ TEST(LargeEntries, ALowRequestLimitDoesNotShrinkTheBudget) {
     for (int sibling = 0; sibling < 20; ++sibling) ASSERT_TRUE(cluster.put(1, "key", Bytes(9'000, 'a'), all).ok());
     cluster.hold_back("write_response");
     for (int i = 0; i < 30; ++i) EXPECT_TRUE(cluster.put(1, "key", "b", Consistency{Level::count, 1}).ok()) << i;
+}
+
+TEST(LargeEntries, SingleValuesCountIfTheNodeLacksMemoryForOneInEveryRequest) {
+    ClusterOptions cast;
+    cast.limits.entry_bytes = 100'000;
+    cast.limits.large_bytes = 250'000;
+    TestCluster cluster(cast);
+    const Bytes value(90'000, 'a');
+    ASSERT_TRUE(cluster.put(1, "key", value, all).ok());
+    const port::Request get = TestNode::order_of(port::Call::get, "key");
+    EXPECT_EQ(admitted_of_ten(cluster, get, "read_response"), 3u);
+    EXPECT_EQ(admitted_of_ten(cluster, get, "read_response"), 3u) << "because finished reads free the budget";
+
+    port::Request put = TestNode::put_request("new key", value);
+    put.item.overwrite = true;
+    EXPECT_EQ(admitted_of_ten(cluster, put, "read_response"), 3u);
+    EXPECT_TRUE(cluster.put(1, "last key", value, all).ok());
+}
+
+TEST(LargeEntries, SingleValuesDoNotCountIfTheNodeHasMemoryForOneInEveryRequest) {
+    ClusterOptions cast;
+    cast.limits.entry_bytes = 100'000;
+    cast.limits.requests_in_flight = 16;
+    cast.limits.large_bytes = 800'000;
+    TestCluster cluster(cast);
+    ASSERT_TRUE(cluster.put(1, "key", Bytes(99'000, 'a'), all).ok());
+    EXPECT_EQ(admitted_of_ten(cluster, TestNode::order_of(port::Call::get, "key"), "read_response"), 10u);
 }
 
 TEST(LargeEntries, TakeNoMoreSiblingsThanTravel) {

@@ -119,7 +119,10 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
 
 port::Objection Coordinator::admit(const port::Turn& turn, tables::ServedTable& table, const port::Request& request,
                                    Operation& op) {
-    if (request.call != port::Call::scan) return admit_item(context_, turn, table, request, request.item, op);
+    if (request.call != port::Call::scan) {
+        if (auto why = admit_item(context_, turn, table, request, request.item, op)) return why;
+        return ops_.claim_value(op);
+    }
     const auto admitted = scans_.admit(turn, table, request, op);
     return admitted ? port::Objection() : port::Objection(admitted.error());
 }
@@ -135,6 +138,7 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
             why = fail(Code::invalid_request,
                        "the key occurs twice in the batch, but a request_id covers only one write per key: send "
                        "the second write in a separate batch");
+        if (!why) why = ops_.claim_value(op);
         if (why) {
             ops_.end(id);
             replies_.refuse_item(batch, i, *why);

@@ -40,6 +40,10 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
     Operation& op = ops_.allocate(ask.key.table, &origin);
     const base::SlotId id = op.id;
     from_message(ask, op);
+    if (const auto why = ops_.claim_value(op)) {
+        ops_.end(id);
+        return (void)ops_.send(turn, from, declined(ask.ref, why->error));
+    }
     op.doubted = admitted->doubted;
     op.read_needs = std::move(admitted->read);
     op.write_needs = std::move(admitted->write);

@@ -63,6 +63,7 @@ struct Buffers {
     Bytes gathered;                   ///< The merge of the entries that a read has received.
     Bytes written;                    ///< The causal context of the finished write.
     LargeEntries::Claim large_claim;  ///< Covers `entry` and `gathered` if they are large.
+    LargeEntries::Claim value_claim;  ///< Covers `value` if it is large.
     Quorum quorum;
     std::vector<ReplicaRequest> asks;        ///< The requests of the current read or write.
     std::vector<tables::Target> candidates;  ///< The nodes that have not been asked yet, best first.
@@ -75,6 +76,7 @@ struct Buffers {
             bytes->clear();
         }
         large_claim.reset();
+        value_claim.reset();
         quorum.clear();
         asks.clear();
         candidates.clear();

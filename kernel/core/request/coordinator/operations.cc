@@ -74,6 +74,14 @@ Error Operations::no_room(const port::Table& table, std::size_t more) const {
                                             " more would exceed the limit of ", limit, " (limits.requests_in_flight)"));
 }
 
+port::Objection Operations::claim_value(Operation& op) {
+    if (op.value.size() <= uncounted_bytes(context_.limits)) return {};
+    auto claim = large_values_.within(context_.limits).claim(op.value.size());
+    if (!claim) return claim.error();
+    op.value_claim = std::move(*claim);
+    return {};
+}
+
 void Operations::park(base::SlotId id) {
     Operation* op = slots_.find(id);
     if (op == nullptr) return;

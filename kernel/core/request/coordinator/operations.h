@@ -72,6 +72,8 @@ public:
     }
     /// The error for operations that has_room() does not admit.
     Error no_room(const port::Table& table, std::size_t more) const;
+    /// Counts the value of a new write until the write ends, or objects if too many large values are being written.
+    port::Objection claim_value(Operation& op);
 
     /// Sets the operation's next timer, and locks the key of a write that is waiting for a read. This must be called
     /// whenever an operation is left waiting for something new. It does nothing if the operation has ended.
@@ -152,6 +154,8 @@ private:
     base::Slab<Operation> slots_;
     std::size_t completing_ = 0;
     std::size_t kept_results_ = 0;
+    /// The values of writes have their own budget, or they could leave no room for the reads that those writes need.
+    LargeEntries large_values_;
     base::FairSlots shares_;
     base::Deadlines deadlines_;
     KeyLocks key_locks_;

@@ -125,7 +125,8 @@ bool QuorumRead::add_stand_in(Operation& op, const tables::Target& absent) {
 Result<void> QuorumRead::keep(Operation& op, const tables::ServedTable& table, const LocalReadResult& answer,
                               std::uint64_t hash) {
     if (!answer.ok || answer.entry.empty() || View(op.gathered) == answer.entry) return {};
-    if (const std::size_t bytes = op.gathered.size() + answer.entry.size(); bytes > context_.limits.entry_bytes) {
+    const std::size_t bytes = op.gathered.size() + answer.entry.size();
+    if (bytes > affordable_value_bytes(context_.limits)) {
         op.large_claim.reset();
         auto claim = replica_.large_entries().claim(bytes);
         if (!claim) return claim.error();

@@ -8,7 +8,9 @@ namespace ashlar::request {
 
 /// Counts a large entry against the budget. A write that may already have been applied is never stopped by that.
 Result<void> QuorumWrite::claim_memory(Operation& op, View entry) {
-    if (entry.size() <= context_.limits.entry_bytes || op.writing.applied) return {};
+    // The write's own value was counted when the write was admitted.
+    const std::uint64_t admitted = op.value.size() + affordable_value_bytes(context_.limits);
+    if (entry.size() <= std::min<std::uint64_t>(admitted, context_.limits.entry_bytes) || op.writing.applied) return {};
     op.large_claim.reset();
     auto claim = replica_.large_entries().claim(op.gathered.size() + entry.size());
     if (!claim) return claim.error();

@@ -207,7 +207,7 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
                                                    "the response is too large: request fewer keys at once"));
         return;
     }
-    if (bytes > context_.limits.ordinary_bytes()) {
+    if (bytes > uncounted_bytes(context_.limits)) {
         if (large_bytes_ + bytes <= context_.limits.large_bytes) {
             large_bytes_ += bytes;
             batch.large_bytes += bytes;

@@ -1,7 +1,8 @@
 // Limits the memory of the large entries that unfinished requests hold.
 //
 // limits.requests_in_flight bounds the memory of requests only if each has about one value, but a key with many
-// siblings can be a hundred times larger. Such entries together may take Limits::large_bytes.
+// siblings can be a hundred times larger. Such entries together may take Limits::large_bytes. A single value counts as
+// large too if limits.entry_bytes has been raised so far that the node lacks the memory for one in every request.
 #pragma once
 
 #include <algorithm>
@@ -14,6 +15,19 @@
 
 namespace ashlar::request {
 
+/// Returns the size of the value for which every request in flight has memory.
+inline std::uint64_t affordable_value_bytes(const port::Limits& limits) {
+    constexpr std::uint32_t default_bytes = port::Limits{}.entry_bytes;
+    // The budget is half of what all requests may hold, unless the node's memory has capped it.
+    const bool is_capped = limits.large_bytes < std::uint64_t{limits.requests_in_flight} * limits.entry_bytes / 2;
+    return is_capped ? std::min(limits.entry_bytes, default_bytes) : limits.entry_bytes;
+}
+
+/// Returns the size above which an entry counts against a budget.
+inline std::uint64_t uncounted_bytes(const port::Limits& limits) {
+    return std::min(limits.ordinary_bytes(), 2 * affordable_value_bytes(limits));
+}
+
 /// Copies share the budget, and any thread may use its own copy.
 class LargeEntries {
 public:
@@ -23,7 +37,7 @@ public:
     /// Returns a copy that applies these limits.
     LargeEntries within(const port::Limits& limits) const {
         LargeEntries out = *this;
-        out.ordinary_bytes_ = limits.ordinary_bytes();
+        out.ordinary_bytes_ = uncounted_bytes(limits);
         out.budget_bytes_ = limits.large_bytes;
         return out;
     }
@@ -37,7 +51,7 @@ public:
         const std::uint64_t earlier = used_->fetch_add(bytes, std::memory_order_relaxed);
         Claim claim(nullptr, [used = used_, bytes](const void*) { used->fetch_sub(bytes, std::memory_order_relaxed); });
         if (earlier < budget_bytes_) return claim;
-        return fail(Code::overloaded, "too many keys with many siblings are in use at once: retry later");
+        return fail(Code::overloaded, "too many large values or siblings are in use at once: retry later");
     }
 
 private:
