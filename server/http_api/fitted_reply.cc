@@ -33,8 +33,7 @@ std::optional<std::uint32_t> FittedReply::shorter_page_limit(std::uint32_t last_
 Result<void> FittedReply::check_room() const {
     const bool is_read = is_page() || call_ == port::Call::get || call_ == port::Call::multi_get;
     if (!is_read || bytes_ <= HttpGate::always_affordable_bytes) return {};
-    // An entry that is larger than half of the budget is sent if that half is free, so that it remains readable.
-    if (buffers_.used + std::min(bytes_, buffers_.limit / 2) <= buffers_.limit) return {};
+    if (buffers_.fits_reply(bytes_)) return {};
     return fail(Code::overloaded, kit::text("the node has no memory for a response of ", bytes_,
                                             " bytes at the moment (limits.buffer_bytes): try again"));
 }

@@ -5,6 +5,7 @@ import os
 import struct
 import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from client import *  # noqa: F403
 from cluster import Cluster
@@ -118,3 +119,51 @@ class SmallNode(unittest.TestCase):
     def test_pipelined_gets_of_a_key_with_many_siblings(self):
         with Workspace() as workspace:
             self.flood(workspace, 300, self.call("get", b"\x0b\x00\x02" + self.KEY) * 128, values=90)
+
+
+class LargeValues(unittest.TestCase):
+    """Nodes of 256 MiB with a raised limits.entry_bytes, and clients that together ask for more than that."""
+
+    KEYS = [b"%d" % number for number in range(25)]
+    VALUE = os.urandom(400_000)
+    OPTIONS = RequestOptions(timeout_ms=30_000)
+
+    def start(self, nodes, **settings):
+        self.cluster = Cluster(self.enterContext(Workspace()), nodes, node__memory_bytes="256MiB", limits__entry_bytes="400KiB",
+                               limits__frame_timeout="1 h", **settings).start()
+        with self.cluster.store(0) as store:
+            for key in self.KEYS:
+                store.put(PutRequest(table="default", key=key, value=self.VALUE, options=self.OPTIONS))
+
+    def read(self, store):
+        """Returns how many keys were read. The only acceptable failure is OVERLOADED."""
+        try:
+            items = store.multi_get(MultiGetRequest(table="default", keys=self.KEYS, options=self.OPTIONS)).items
+        except StoreError as error:
+            self.assertEqual((error.error_code, error.retry_safe), (constants.ERROR_OVERLOADED, True))
+            return 0
+        for item in items:
+            self.assertTrue(item.values[0].value == self.VALUE if item.values else item.error_code == constants.ERROR_OVERLOADED, item.detail)
+        return sum(bool(item.values) for item in items)
+
+    def test_concurrent_batches_are_answered_within_the_memory(self):
+        self.start(3)
+        stores = [self.enterContext(self.cluster.store(0)) for _ in range(32)]
+        with ThreadPoolExecutor(len(stores)) as pool:
+            self.assertGreater(sum(pool.map(self.read, stores)), 0)
+        wait_until("a whole batch to be read", lambda: self.read(stores[0]) == len(self.KEYS))
+        if SANITIZER == "none":
+            self.assertLess(max(node.resident_kib(most=True) for node in self.cluster.daemons), 256 * 1024)
+
+    def test_a_reply_that_exceeds_all_buffers_is_sent_by_an_idle_node(self):
+        self.start(1, limits__buffer_bytes="4MiB")
+        with self.cluster.store(0) as store:
+            self.assertEqual(self.read(store), len(self.KEYS))
+
+    def test_a_client_that_does_not_read_loses_its_buffer_to_one_that_does(self):
+        self.start(1, limits__buffer_bytes="16MiB")
+        with self.cluster.store(0) as store, raw_connection(self.cluster.daemons[0].client_port) as stuck:
+            stuck.sendall(SmallNode.call("multi_get", b"\x0f\x00\x02\x0b" + struct.pack(">I", 25) + (struct.pack(">I", 1) + b"0") * 25))
+            stuck.recv(1)
+            self.assertEqual(self.read(store), 0)
+            wait_until("a whole batch to be read", lambda: self.read(store) == len(self.KEYS))

@@ -83,6 +83,19 @@ Bytes& Connection::slot_buffer(std::uint64_t slot) {
     return slot == first_slot_ ? out_ : slots_[static_cast<std::size_t>(slot - first_slot_)].reply;
 }
 
+bool Connection::reserve_reply(std::uint64_t slot, std::size_t bytes) {
+    if (bytes <= keep_bytes) return true;
+    BufferBudget& budget = listener_.shared().budget;
+    if (!budget.fits_reply(bytes)) {
+        budget.short_until = listener_.shared().reactor.now().steady + stuck_patience;
+        return false;
+    }
+    Bytes& buffer = slot_buffer(slot);
+    buffer.reserve(buffer.size() + bytes);
+    reserved_ += bytes;
+    return true;
+}
+
 void Connection::finish_slot(std::uint64_t slot) {
     Slot& finished = slots_[static_cast<std::size_t>(slot - first_slot_)];
     finished.ready = true;
@@ -95,6 +108,8 @@ void Connection::finish_slot(std::uint64_t slot) {
             out_ += slots_.front().reply;
         }
     }
+    // The next large reply may be ready before this turn ends.
+    if (reserved_ != 0) account();
     touch();
 }
 
@@ -319,8 +334,10 @@ void Connection::turn_ended() {
     account();
     if (is_.ended && is_quiet()) return close(CloseReason::by_peer);
     const BufferBudget& budget = listener_.shared().budget;
-    if ((budget.met() && out_.size() - sent_ + slot_bytes_ > keep_bytes) ||
-        (budget.is_far_exceeded() && (is_.writing || is_.behind)))
+    const std::size_t unsent = out_.size() - sent_ + slot_bytes_;
+    reserved_ = std::min(reserved_, unsent);
+    if ((budget.met() && unsent - reserved_ > keep_bytes) ||
+        (budget.is_far_exceeded() && reserved_ == 0 && (is_.writing || is_.behind)))
         return close(CloseReason::buffers_full);
     await_input();
 }
@@ -403,7 +420,8 @@ void Connection::sweep(Instant now, Duration stalled) {
     if (is_.frame_open && now - moments_.frame_began > limits.frame) return close(CloseReason::frame_timeout);
     const Duration stuck = is_.writing ? now - moments_.stuck_since : Duration{0};
     if (stuck > limits.frame) return close(CloseReason::reply_timeout);
-    if (stuck > stuck_patience && listener_.shared().budget.met()) return close(CloseReason::buffers_full);
+    const BufferBudget& budget = listener_.shared().budget;
+    if (stuck > stuck_patience && (budget.met() || now < budget.short_until)) return close(CloseReason::buffers_full);
     if (quiet && !is_.frame_open && now - moments_.active > limits.idle) return close(CloseReason::idle);
     if (quiet && in_.empty() && now - moments_.active > buffers_rest) {
         free_buffer(in_);

@@ -43,6 +43,8 @@ public:
     /// Reserves a slot for the next reply, which keeps the replies in order. If the connection closes before the slot
     /// is finished, the ticket is passed to FrameHandler::forget().
     std::uint64_t open_slot(port::Ticket ticket);
+    /// Makes room for a reply of at most `bytes`, which must be written next. Returns false if the budget lacks it.
+    bool reserve_reply(std::uint64_t slot, std::size_t bytes);
     /// Returns the slot's buffer. Append the whole reply frame to it, and then call finish_slot().
     Bytes& slot_buffer(std::uint64_t slot);
     void finish_slot(std::uint64_t slot);
@@ -157,6 +159,7 @@ private:
     std::deque<Slot> slots_;
     std::uint64_t first_slot_ = 0;  ///< The slot number of slots_.front().
     std::size_t slot_bytes_ = 0;    ///< The size of finished replies that wait for an earlier one.
+    std::size_t reserved_ = 0;      ///< The unsent bytes that reserve_reply() has admitted.
     std::size_t accounted_ = 0;     ///< The memory that is charged to the listener's budget.
     struct Moments {
         Instant opened;

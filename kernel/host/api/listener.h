@@ -7,6 +7,7 @@
 // is counted as front_NAME_closed_REASON. Use the class only on the event loop.
 #pragma once
 
+#include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
 #include <map>
 #include <memory>
@@ -28,7 +29,10 @@ namespace ashlar::host {
 struct BufferBudget {
     std::size_t limit = 256 << 20;
     std::size_t used = 0;
+    Instant short_until{0};  ///< A reply was refused for lack of memory shortly before this time.
     bool met() const { return used > limit; }
+    /// A reply that is larger than half of the budget fits if that half is free, so that every entry remains readable.
+    bool fits_reply(std::size_t bytes) const { return used + std::min(bytes, limit / 2) <= limit; }
     /// Many connections, each with a small backlog, can get this far.
     bool is_far_exceeded() const { return used > limit + limit / 2; }
 };

@@ -26,14 +26,34 @@ void encode_either(const ReplyTo& to, const port::Reply& reply, Bytes& out) {
         encode_reply(to, reply, out);
 }
 
+/// Returns an upper bound on the encoded size of an item's values and context.
+std::size_t content_bytes(const port::ReplyItem& item) {
+    std::size_t bytes = item.context.size();
+    for (const port::ReplyVersion& version : item.values) bytes += version_overhead + version.value.size();
+    return bytes;
+}
+
+/// Estimates the size of the reply to a read. Returns 0 for other calls, whose outcome the client must always learn.
+std::size_t read_reply_bytes(const port::Reply& reply) {
+    if (reply.call != port::Call::get && reply.call != port::Call::multi_get && reply.call != port::Call::scan)
+        return 0;
+    std::size_t bytes = item_overhead + content_bytes(reply.item);
+    for (const port::ReplyItem& item : reply.items) bytes += item_overhead + item.key.size() + content_bytes(item);
+    return bytes;
+}
+
+port::Rejection no_memory_for_reply(std::size_t bytes) {
+    return fail(Code::overloaded, kit::text("the node has no memory for a response of ", bytes,
+                                            " bytes now (limits.buffer_bytes): retry later"));
+}
+
 /// Shrinks an oversized reply to one frame, by replacing the values of the items that do not fit with `failure`.
 std::vector<port::ReplyItem> as_many_as_fit(std::span<const port::ReplyItem> items, const port::Failure& failure) {
     std::vector<port::ReplyItem> out(items.begin(), items.end());
     std::size_t used = 0;
     for (const port::ReplyItem& item : out) used += item_overhead + item.key.size() + failure.error.detail.size();
     for (port::ReplyItem& item : out) {
-        std::size_t more = item.context.size();
-        for (const port::ReplyVersion& version : item.values) more += version_overhead + version.value.size();
+        const std::size_t more = content_bytes(item);
         if (used + more <= client_frame_max) {
             used += more;
             continue;
@@ -79,6 +99,10 @@ void ReplyWriter::send(port::Ticket ticket, RequestResult result, Write write) {
 
 void ReplyWriter::reply(port::Ticket ticket, const port::Reply& reply) {
     if (deliver_to_asker(ticket, reply)) return;
+    const PendingCall* call = calls_.find(ticket);
+    if (call == nullptr) return;
+    if (const std::size_t bytes = read_reply_bytes(reply); !call->connection->reserve_reply(call->slot, bytes))
+        return refuse(ticket, port::Failure(no_memory_for_reply(bytes)));
     send(ticket, result_of_all(reply), [&](const ReplyTo& to, Bytes& out) {
         const std::size_t before = out.size();
         const auto fits = [&] { return out.size() - before <= client_frame_max + length_bytes; };
