@@ -4,6 +4,7 @@ import contextlib
 import os
 import struct
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -127,6 +128,7 @@ class LargeValues(unittest.TestCase):
     KEYS = [b"%d" % number for number in range(25)]
     VALUE = os.urandom(400_000)
     OPTIONS = RequestOptions(timeout_ms=30_000)
+    BATCH = SmallNode.call("multi_get", b"\x0f\x00\x02\x0b" + struct.pack(">I", 25) + (struct.pack(">I", 1) + b"0") * 25)
 
     def start(self, nodes, **settings):
         self.cluster = Cluster(self.enterContext(Workspace()), nodes, node__memory_bytes="256MiB", limits__entry_bytes="400KiB",
@@ -135,10 +137,10 @@ class LargeValues(unittest.TestCase):
             for key in self.KEYS:
                 store.put(PutRequest(table="default", key=key, value=self.VALUE, options=self.OPTIONS))
 
-    def read(self, store):
+    def read(self, store, table="default"):
         """Returns how many keys were read. The only acceptable failure is OVERLOADED."""
         try:
-            items = store.multi_get(MultiGetRequest(table="default", keys=self.KEYS, options=self.OPTIONS)).items
+            items = store.multi_get(MultiGetRequest(table=table, keys=self.KEYS, options=self.OPTIONS)).items
         except StoreError as error:
             self.assertEqual((error.error_code, error.retry_safe), (constants.ERROR_OVERLOADED, True))
             return 0
@@ -163,7 +165,39 @@ class LargeValues(unittest.TestCase):
     def test_a_client_that_does_not_read_loses_its_buffer_to_one_that_does(self):
         self.start(1, limits__buffer_bytes="16MiB")
         with self.cluster.store(0) as store, raw_connection(self.cluster.daemons[0].client_port) as stuck:
-            stuck.sendall(SmallNode.call("multi_get", b"\x0f\x00\x02\x0b" + struct.pack(">I", 25) + (struct.pack(">I", 1) + b"0") * 25))
+            stuck.sendall(self.BATCH)
             stuck.recv(1)
             self.assertEqual(self.read(store), 0)
             wait_until("a whole batch to be read", lambda: self.read(store) == len(self.KEYS))
+
+    @unittest.skipUnless(SANITIZER == "none", "the reader pauses for as long as each batch takes")
+    def test_a_slow_reader_keeps_its_buffer(self):
+        self.start(1, limits__buffer_bytes="16MiB")
+        with self.cluster.store(0) as store, raw_connection(self.cluster.daemons[0].client_port) as slow, slow.makefile("rb") as reply:
+            slow.sendall(self.BATCH)
+            left = struct.unpack(">I", reply.read(4))[0]
+            for _ in range(30):
+                left -= len(reply.read(64 * 1024))
+                self.read(store)
+                time.sleep(0.1)
+            self.assertEqual(len(reply.read(left)), left)
+
+    def test_writes_wait_for_a_full_send_queue_and_reads_are_refused(self):
+        self.start(4, limits__peer_queue_bytes="1MiB")
+        with self.cluster.store(0) as store:
+            items = [PutItem(key=key + b" new", value=self.VALUE) for key in self.KEYS]
+            results = store.multi_put(MultiPutRequest(table="default", items=items, options=self.OPTIONS)).items
+            self.assertEqual([item.detail for item in results if item.may_have_landed], [])
+            self.KEYS = self.KEYS * 4
+            self.assertGreater(self.read(store), 0)
+
+    def test_the_leader_of_a_serial_table_refuses_reads_beyond_its_memory(self):
+        self.start(3)
+        self.assertEqual(Cli(self.cluster.daemons[0])("table", "create", "serial", "--resolver", "serial").returncode, 0)
+        self.cluster.wait_table("serial")
+        self.KEYS = [b"%d" % number for number in range(30 if BRIEF else 200)]
+        with self.cluster.store(0) as store:
+            for key in self.KEYS:
+                store.put(PutRequest(table="serial", key=key, value=self.VALUE, overwrite=True, options=self.OPTIONS))
+            for _ in range(2):
+                self.assertGreater(self.read(store, "serial"), 0)

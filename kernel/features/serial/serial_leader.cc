@@ -95,6 +95,7 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const SerialRequest
 void SerialLeader::next_round(const port::Turn& turn, Round& round) {
     std::size_t ended = round.served.size();
     round.served.clear();
+    round.large_claim.reset();
     // Expired requests need no response, because the node that the client asked has already reported the timeout.
     ended += std::erase_if(round.waiting, [&turn](const Asked& asked) { return asked.until <= turn.now.steady; });
     waiting_ -= ended;
@@ -181,7 +182,9 @@ void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
 
 void SerialLeader::respond(const port::Turn& turn, NodeId to, const SerialResponse& response) {
     if (to == parts_.catalogue.self()) return answer_here_(turn, response);
-    (void)parts_.send(turn, to, response);  // If the response is lost, the other node times out and retries.
+    // If the response is lost, the other node times out and retries. Only the response to a get can be bulky.
+    if (!parts_.send(turn, to, response) && response.value.size() > request::bulky_entry_bytes)
+        reject(turn, to, response.ref, Outcome::failed, request::no_room_for_response(), response.may_have_landed);
 }
 
 void SerialLeader::reject(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
@@ -220,6 +223,12 @@ void SerialLeader::answer(const port::Turn& turn, Round& round) {
         asked.answer.waited = account_for(turn, round, asked);
         respond(turn, asked.from, asked.answer);
     }
+    next_round(turn, round);
+}
+
+/// Fails a round that has not written anything. Unlike give_up(), this does not make another replica take over.
+void SerialLeader::reject_round(const port::Turn& turn, Round& round, const Error& error) {
+    for (const Asked& asked : round.served) reject(turn, asked.from, asked.request.ref, Outcome::failed, error, false);
     next_round(turn, round);
 }
 

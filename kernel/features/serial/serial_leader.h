@@ -76,6 +76,7 @@ private:
         Instant step_began, until;
         SerialVotes votes;
         Bytes latest;  ///< The latest entry found so far, or empty.
+        request::LargeEntries::Claim large_claim;
         std::uint64_t own_digest = 0;
         Error trouble;              ///< The error of a replica that has failed.
         std::string quota_refusal;  ///< The error text for writes that are rejected by the table's quota.
@@ -99,9 +100,10 @@ private:
     void reject(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
                 bool may_have_landed, const wire::Waited& waited = {});
     static wire::Waited account_for(const port::Turn& turn, const Round& round, const Asked& asked);
-    // These two functions respond to the round's requests, and then begin the next round or free the slot.
+    // These three functions respond to the round's requests, and then begin the next round or free the slot.
     void answer(const port::Turn& turn, Round& round);
     void give_up(const port::Turn& turn, Round& round, const Error& error);
+    void reject_round(const port::Turn& turn, Round& round, const Error& error);
     void next_round(const port::Turn& turn, Round& round);
 
     // Defined in serial_round.cc. Each of these functions may end the round.

@@ -58,7 +58,11 @@ void SerialLeader::read_done(const port::Turn& turn, base::SlotId name, const re
     Round* round = find(name);
     if (round == nullptr) return;
     round->waits.note(turn, round->step_began, wire::WaitCause::disk);
+    if (!answer.ok && answer.error.code == Code::overloaded) return reject_round(turn, *round, answer.error);
     if (!answer.ok) return give_up(turn, *round, answer.error);
+    auto claim = replica_.large_entries().claim(answer.entry.size());
+    if (!claim) return reject_round(turn, *round, claim.error());
+    round->large_claim = std::move(*claim);
     round->latest.assign(answer.entry);
     const auto own = open_or_none(round->latest);
     if (!own) return give_up(turn, *round, no_serial_entry());

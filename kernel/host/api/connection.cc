@@ -43,6 +43,14 @@ void acknowledge_now(int descriptor) {
     (void)::setsockopt(descriptor, IPPROTO_TCP, TCP_QUICKACK, &now, sizeof now);
 }
 
+/// Whether the client has taken data lately. A socket with a large buffer can stay unwritable for seconds meanwhile.
+bool is_draining(int descriptor) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    return ::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+           milliseconds(info.tcpi_last_data_sent) < stuck_patience;
+}
+
 port::Rejection no_buffers(std::size_t bytes) {
     return fail(Code::overloaded, kit::text("the node has no memory for a request of ", bytes,
                                             " bytes now (limits.buffer_bytes): retry later, or send smaller requests"));
@@ -421,7 +429,8 @@ void Connection::sweep(Instant now, Duration stalled) {
     const Duration stuck = is_.writing ? now - moments_.stuck_since : Duration{0};
     if (stuck > limits.frame) return close(CloseReason::reply_timeout);
     const BufferBudget& budget = listener_.shared().budget;
-    if (stuck > stuck_patience && (budget.met() || now < budget.short_until)) return close(CloseReason::buffers_full);
+    if (stuck > stuck_patience && (budget.met() || now < budget.short_until) && !is_draining(descriptor()))
+        return close(CloseReason::buffers_full);
     if (quiet && !is_.frame_open && now - moments_.active > limits.idle) return close(CloseReason::idle);
     if (quiet && in_.empty() && now - moments_.active > buffers_rest) {
         free_buffer(in_);

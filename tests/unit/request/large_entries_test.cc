@@ -106,6 +106,16 @@ TEST(LargeEntries, SingleValuesDoNotCountIfTheNodeHasMemoryForOneInEveryRequest)
     EXPECT_EQ(admitted_of_ten(cluster, TestNode::order_of(port::Call::get, "key"), "read_response"), 10u);
 }
 
+TEST(LargeEntries, AStalledReplicaGetsHintsAndCausesNoRejections) {
+    ClusterOptions cast;
+    cast.limits.entry_bytes = 100'000;
+    cast.limits.large_bytes = 250'000;
+    TestCluster cluster(cast);
+    cluster.silence(1, 3);
+    for (int i = 0; i < 10; ++i) EXPECT_TRUE(cluster.put(1, kit::text("key-", i), Bytes(90'000, 'a')).ok()) << i;
+    EXPECT_EQ(owed(cluster, 1, 3), 8u) << "because two writes have the memory to keep waiting";
+}
+
 TEST(LargeEntries, TakeNoMoreSiblingsThanTravel) {
     TestCluster cluster(large_cast());
     ASSERT_TRUE(cluster.put(1, "key", Bytes(4 * mib - 3, 'a'), all).ok());

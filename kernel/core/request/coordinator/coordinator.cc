@@ -258,7 +258,7 @@ void Coordinator::answered(const port::Turn& turn, base::SlotId id) {
     kit::invariant(op.stage() != Stage::completing, "a request is answered only once");
     ops_.release_key(op);
     if (op.stage() != Stage::writing || !op.writing.applied || !op.awaits_replicas()) return finish(turn, id);
-    ops_.begin_completing(op);
+    if (!ops_.begin_completing(op)) return finish(turn, id);
     // At most limits.requests_in_flight answered writes keep waiting for replicas, so that a stalled replica cannot
     // exhaust the memory. Beyond that, the oldest write stops waiting and stores a hint for the replica.
     for (completing_.push_back(id); !completing_.empty(); completing_.pop_front()) {

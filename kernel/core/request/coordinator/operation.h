@@ -50,6 +50,7 @@ struct ReplicaRequest {
     NodeId relay = {};        ///< If set, the write was sent through this node and not yet directly.
     bool returned = false;    ///< The replica was recently down, so it counts only if too few others respond.
     bool finishes = false;    ///< The node may only replicate its copy of a forwarded write, not create it.
+    bool is_unsent = false;   ///< The write waits for room in the send queue.
     Instant heard{0};         ///< When the replica last responded. It may send a hash first, then the entry.
     ring::Sides sides = ring::both_sides;  ///< With ReadOptions::both_rings, the rings in which the replica counts.
 };
@@ -153,6 +154,7 @@ struct StageParts {
     struct {
         Dot made;                         ///< The dot of the new version.
         std::optional<std::int64_t> sum;  ///< The value of the counter after an increment.
+        Instant send_at = port::never;    ///< When the unsent requests are tried again.
         bool found = false;               ///< The key had a value.
         bool applied = false;             ///< The write may have been applied, even if the request fails.
     } writing;

@@ -59,10 +59,17 @@ base::SlotId Operations::rename(base::SlotId id) {
     return fresh;
 }
 
-void Operations::begin_completing(Operation& op) {
+bool Operations::begin_completing(Operation& op) {
     op.enter(Stage::completing);
     op.epoch_wait.until = port::never;  // A replica that rejected the write's epoch gets a hint, not a retry.
     ++completing_;
+    if (op.large_claim.use_count() == 0 && op.value_claim.use_count() == 0) return true;
+    auto claim =
+        large_completing_.within(context_.limits).claim(op.value.size() + op.entry.size() + op.gathered.size());
+    if (!claim) return false;
+    op.large_claim = std::move(*claim);
+    op.value_claim.reset();
+    return true;
     shares_.remove(op.table);
 }
 
@@ -85,7 +92,7 @@ port::Objection Operations::claim_value(Operation& op) {
 void Operations::park(base::SlotId id) {
     Operation* op = slots_.find(id);
     if (op == nullptr) return;
-    Instant look = std::min({op->deadline, op->epoch_wait.until, op->reading.count_returned_at});
+    Instant look = std::min({op->deadline, op->epoch_wait.until, op->reading.count_returned_at, op->writing.send_at});
     // Each slow replica triggers at most one speculative read, which goes to a candidate that has not been asked.
     if (may_speculate(*op)) {
         const Duration after = timings_.speculative_read_after(op->table, read_kind(*op));

@@ -55,7 +55,8 @@ public:
     /// Returns the number of operations whose clients have no reply yet.
     std::size_t waiting() const { return slots_.used() - completing_; }
     std::size_t completing() const { return completing_; }
-    void begin_completing(Operation& op);
+    /// Returns false if the write is large and there is no memory for it to keep waiting for replicas.
+    [[nodiscard]] bool begin_completing(Operation& op);
     bool idle() const { return slots_.used() == 0; }
     /// Whether `more` additional operations are within limits.requests_in_flight and within the table's share of it.
     bool has_room(TableId table, std::size_t more) const {
@@ -72,7 +73,7 @@ public:
     }
     /// The error for operations that has_room() does not admit.
     Error no_room(const port::Table& table, std::size_t more) const;
-    /// Counts the value of a new write until the write ends, or objects if too many large values are being written.
+    /// Counts the value of a new write until it is answered, or objects if too many large values are being written.
     port::Objection claim_value(Operation& op);
 
     /// Sets the operation's next timer, and locks the key of a write that is waiting for a read. This must be called
@@ -156,6 +157,8 @@ private:
     std::size_t kept_results_ = 0;
     /// The values of writes have their own budget, or they could leave no room for the reads that those writes need.
     LargeEntries large_values_;
+    /// Answered writes move to this budget, so that a stalled replica does not cause new requests to be rejected.
+    LargeEntries large_completing_;
     base::FairSlots shares_;
     base::Deadlines deadlines_;
     KeyLocks key_locks_;

@@ -92,13 +92,29 @@ wire::WriteRequest QuorumWrite::to_message(const port::Turn& turn, const Operati
 
 void QuorumWrite::write_there(const port::Turn& turn, Operation& op, std::size_t place) {
     const tables::Target target = op.asks[place].target;
+    op.asks[place].is_unsent = false;
     if (ops_.send(turn, target.node, to_message(turn, op, target))) {
         op.writing.applied = true;
         if (!context_.health.near(target.node, context_.catalogue.self())) far_copies_.add();
         return;
     }
+    // A bulky entry waits for the queue to drain, but leaves half of its time for a fallback node.
+    const Instant now = turn.now.steady;
+    if (op.entry.size() > bulky_entry_bytes && context_.health.state(target.node) == PeerState::alive &&
+        now - op.asks[place].sent < op.deadline - now) {
+        constexpr Duration pause = milliseconds(10);
+        op.asks[place].is_unsent = true;
+        op.writing.send_at = now + pause;
+        return ops_.park(op.id);
+    }
     count(op, op.asks[place], LocalWriteResult{false, not_asked(), false});
     ask_stand_in(turn, op, target);
+}
+
+void QuorumWrite::send_unsent(const port::Turn& turn, Operation& op) {
+    const std::size_t asked = op.asks.size();
+    for (std::size_t i = 0; i < asked; ++i)
+        if (op.asks[i].is_unsent && op.asks[i].state == ReplicaRequest::State::waiting) write_there(turn, op, i);
 }
 
 /// Asks the next fallback node to store a hint for a replica that did not store the write.

@@ -45,6 +45,8 @@ public:
     Result<void> write_here(const port::Turn& turn, Operation& op, View entry);
     /// Sends the write to all chosen replicas except this node.
     void write_to_others(const port::Turn& turn, Operation& op);
+    /// Tries again to send the requests that found no room in a send queue.
+    void send_unsent(const port::Turn& turn, Operation& op);
     /// Counts the failure of write_here() and asks a fallback node instead. Call this after write_to_others().
     void replace_own_copy(const port::Turn& turn, Operation& op, const Error& why);
     /// Waits until a write that this node has already applied, and that has no other replica, is durable. Returns the

@@ -41,6 +41,9 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
             parts_.reads.advance(turn, op);
         else if (op.stage() == Stage::reading_segment)
             parts_.scans.go_on_with_returned(turn, op);
+    } else if (op.writing.send_at <= turn.now.steady) {
+        op.writing.send_at = port::never;
+        if (op.is_writing()) parts_.writes.send_unsent(turn, op);
     } else if (Operations::may_speculate(op)) {
         speculate(turn, op);
     } else {

@@ -40,6 +40,11 @@ void WritePhase::count_response(const port::Turn& turn, Operation& op, NodeId fr
     if (replicas_.count_response(turn, op, from, answer)) conclude(turn, op);
 }
 
+void WritePhase::send_unsent(const port::Turn& turn, Operation& op) {
+    replicas_.send_unsent(turn, op);
+    conclude(turn, op);
+}
+
 void WritePhase::bypass_relays(const port::Turn& turn, Operation& op) {
     replicas_.write_directly(turn, op, {});
     conclude(turn, op);

@@ -23,6 +23,8 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::WriteResponse& answer);
     /// Counts a replica's response, unless none is expected from that replica.
     void count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer);
+    /// Continues a write that has waited for room in a send queue.
+    void send_unsent(const port::Turn& turn, Operation& op);
     /// Sends the write directly to the replicas that have not responded through their relay in time.
     void bypass_relays(const port::Turn& turn, Operation& op);
 

@@ -15,6 +15,14 @@
 
 namespace ashlar::request {
 
+/// Messages with entries above this size can fill the send queue to a healthy node in one burst.
+inline constexpr std::size_t bulky_entry_bytes = 32 * 1024;
+
+/// The error that is sent in place of a bulky response that does not fit into the send queue.
+inline Error no_room_for_response() {
+    return fail(Code::overloaded, "the replica's send queue is full (limits.peer_queue_bytes): retry later");
+}
+
 /// Returns the size of the value for which every request in flight has memory.
 inline std::uint64_t affordable_value_bytes(const port::Limits& limits) {
     constexpr std::uint32_t default_bytes = port::Limits{}.entry_bytes;

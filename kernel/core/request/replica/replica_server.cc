@@ -278,7 +278,14 @@ void ReplicaServer::read_done(const port::Turn& turn, base::SlotId name, const L
     shares_.remove(asked->table);
     asked_.give_back(name);
     (read.ok ? served_ : refused_).add();
-    if (!late) send_to_peer(turn, from, port::Channel::link, answer);
+    if (late) return;
+    const bool is_sent = turn.effects.send(members_.peer(from, port::Channel::link), port::Channel::link, answer);
+    if (is_sent || answer.entry.size() <= bulky_entry_bytes) return;
+    const Error error = no_room_for_response();
+    answer.fault = wire::Fault::of(error);
+    answer.entry = {};
+    answer.digest = 0;
+    send_to_peer(turn, from, port::Channel::link, answer);
 }
 
 void ReplicaServer::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& write) {
