@@ -191,7 +191,7 @@ class LargeValues(unittest.TestCase):
             self.KEYS = self.KEYS * 4
             self.assertGreater(self.read(store), 0)
 
-    def test_the_leader_of_a_serial_table_refuses_reads_beyond_its_memory(self):
+    def test_an_oversized_batch_from_a_serial_table_is_answered_in_part(self):
         self.start(3)
         self.assertEqual(Cli(self.cluster.daemons[0])("table", "create", "serial", "--resolver", "serial").returncode, 0)
         self.cluster.wait_table("serial")
