@@ -63,6 +63,7 @@ bool Operations::begin_completing(Operation& op) {
     op.enter(Stage::completing);
     op.epoch_wait.until = port::never;  // A replica that rejected the write's epoch gets a hint, not a retry.
     ++completing_;
+    shares_.remove(op.table);
     if (op.large_claim.use_count() == 0 && op.value_claim.use_count() == 0) return true;
     auto claim =
         large_completing_.within(context_.limits).claim(op.value.size() + op.entry.size() + op.gathered.size());
@@ -70,7 +71,6 @@ bool Operations::begin_completing(Operation& op) {
     op.large_claim = std::move(*claim);
     op.value_claim.reset();
     return true;
-    shares_.remove(op.table);
 }
 
 Error Operations::no_room(const port::Table& table, std::size_t more) const {
