@@ -98,7 +98,7 @@ TEST_F(ReplicaRoom, ALargeEntryIsNotKeptForTheLoopWhileOthersUseUpTheBudget) {
     EXPECT_EQ(read(), entry) << "that entry may belong to the same request";
     const auto second = replica.large_entries().claim(1'000);
     ASSERT_TRUE(second);
-    EXPECT_TRUE(read().starts_with("failed: too many keys"));
+    EXPECT_TRUE(read().starts_with("failed: too many large values"));
     other->reset();
     EXPECT_EQ(read(), entry);
     EXPECT_EQ(read(), entry) << "a result counts only until it is delivered";
