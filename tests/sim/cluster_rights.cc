@@ -57,6 +57,13 @@ std::optional<bool> is_let_in(const Users::Fact& right, const Users::Fact& revok
     return std::nullopt;
 }
 
+/// A member that has just joined is listed by its node ID if gossip has not yet brought its name.
+bool is_unconfirmed(const port::Confirmation& confirmation, const Machine& machine) {
+    return std::ranges::any_of(confirmation.unconfirmed, [&](const std::string& listed) {
+        return listed == machine.name() || listed == kit::hex16(machine.node_id().value);
+    });
+}
+
 }  // namespace
 
 void Cluster::change_rights() {
@@ -79,9 +86,10 @@ void Cluster::change_rights() {
         const bool lacks = answer.kind == OwnedAnswer::Kind::failure && answer.failure.error.code == Code::not_found;
         users_.has_table = !lacks && (makes || (users_.has_table && !(drops && done)));
         if (!done || answer.confirmation.members == 0) return;
-        const auto& unconfirmed = answer.confirmation.unconfirmed;
+        for (const std::string& node : answer.confirmation.unconfirmed)
+            trace_.note(agenda_.now(), node, " has not confirmed the change of permissions");
         for (const std::size_t place : users_.confirming) {
-            if (!is_in(place) || std::ranges::count(unconfirmed, posts_[place]->machine->name()) != 0) continue;
+            if (!is_in(place) || is_unconfirmed(answer.confirmation, *posts_[place]->machine)) continue;
             for (Users::Fact* fact : facts) fact->known_at.insert(place);
         }
     });
