@@ -291,6 +291,33 @@ TEST(SerialTable, ARestoreKeepsAFencingTokenThatIsAheadOfTheClock) {
     EXPECT_EQ(cluster.call(2, restored).failure.value().error.code, Code::invalid_request) << "nanoseconds";
 }
 
+TEST(SerialTable, ALeaderHoldsOnlyAsManyLargeValuesAsItsBudgetAllows) {
+    ClusterOptions cast = serial_cast();
+    cast.limits.entry_bytes = 100'000;
+    cast.limits.large_bytes = 250'000;
+    TestCluster cluster(cast);
+    const std::vector<std::string> keys{"a", "b", "c", "d", "e", "f"};
+    for (const std::string& key : keys) ASSERT_TRUE(cluster.put(1, key, Bytes(90'000, 'a')).ok());
+    // The second burst shows that the first one has released the budget.
+    for (int burst = 0; burst < 2; ++burst) {
+        cluster.hold_back("serial_vote");
+        std::vector<port::Ticket> tickets;
+        tickets.reserve(keys.size());
+        for (const std::string& key : keys)
+            tickets.push_back(cluster.at(2).send(TestNode::order_of(port::Call::get, key)));
+        cluster.run(milliseconds(10));
+        cluster.let_go();
+        cluster.run(milliseconds(100));
+        std::size_t admitted = 0;
+        for (const port::Ticket ticket : tickets) {
+            const Answer answer = cluster.at(2).take(ticket).value();
+            admitted += answer.ok() ? 1 : 0;
+            EXPECT_TRUE(answer.ok() || (answer.failure->error.code == Code::overloaded && answer.failure->retry_safe));
+        }
+        EXPECT_EQ(admitted, 3u);
+    }
+}
+
 TEST(SerialTable, RejectsOtherConsistencyLevelsAndUnsyncedWrites) {
     TestCluster cluster(serial_cast());
     EXPECT_NE(cluster.get(1, "seat", one).value().find("needs a majority of the replicas"), std::string::npos);
