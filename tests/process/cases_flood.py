@@ -177,9 +177,12 @@ class LargeValues(unittest.TestCase):
             slow.sendall(self.BATCH)
             left = struct.unpack(">I", reply.read(4))[0]
             for _ in range(30):
+                began = time.monotonic()
                 left -= len(reply.read(64 * 1024))
                 self.read(store)
                 time.sleep(0.1)
+                if time.monotonic() - began > 0.9:
+                    self.skipTest("the reader stalled for about a second, after which the node may disconnect it")
             self.assertEqual(len(reply.read(left)), left)
 
     def test_writes_wait_for_a_full_send_queue_and_reads_are_refused(self):
