@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <utility>
 
 #include "host/api/listener.h"
@@ -46,6 +47,8 @@ void acknowledge_now(int descriptor) {
 /// Whether the client has taken data lately. A socket with a large buffer can stay unwritable for seconds meanwhile.
 bool is_draining(int descriptor) {
     tcp_info info{};
+    // An emulator such as QEMU reports success without filling in this field, which must not count as progress.
+    info.tcpi_last_data_sent = UINT32_MAX;
     socklen_t size = sizeof info;
     return ::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
            milliseconds(info.tcpi_last_data_sent) < stuck_patience;
