@@ -111,6 +111,34 @@ TEST(ManyPeers, QueuesToSlowNodesShareAMemoryBudgetAndDoNotBlockHealthyNodes) {
     EXPECT_TRUE(wait_for([&] { return node.queued_bytes() < before - 500'000; })) << "a lost link returns its share";
 }
 
+TEST(ManyPeers, AQueueThatLargeEntriesHaveFilledHasABoundedReserveForSmallMessages) {
+    PeerLimits limits = patient_limits();
+    limits.queue_bytes = 1 << 20;
+    limits.all_queues_bytes = 2 << 20;
+    PeerNode node({.node = 1, .limits = limits});
+    const std::list<BlackHole> slow(2);
+    std::size_t small = 0, medium = 0;
+    node.on_loop([&] {
+        const auto fill = [&](NodeId id, const BlackHole& peer, std::size_t entry_bytes) {
+            const Bytes entry(entry_bytes, 'e');
+            wire::WriteRequest write;
+            write.entry = entry;
+            std::size_t queued = 0;
+            while (queued < limits.all_queues_bytes && node.link().send({id, peer.address()}, write))
+                queued += entry_bytes;
+            return queued;
+        };
+        // The second queue uses so much of the budget that the first one is far above its allowance.
+        fill(NodeId{2}, slow.front(), 100'000);
+        fill(NodeId{3}, slow.back(), 100'000);
+        medium = fill(NodeId{2}, slow.front(), 5'000);
+        small = fill(NodeId{2}, slow.front(), 500);
+    });
+    EXPECT_EQ(medium, 0u);
+    EXPECT_GT(small, limits.queue_bytes / 32);
+    EXPECT_LE(small, limits.queue_bytes / 16);
+}
+
 TEST(ManyPeers, IdleConnectionsCloseWithoutThePeerBeingReportedAsLost) {
     PeerLimits limits = patient_limits();
     limits.heartbeat = milliseconds(20);
