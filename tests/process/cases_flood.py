@@ -194,13 +194,32 @@ class LargeValues(unittest.TestCase):
             self.KEYS = self.KEYS * 4
             self.assertGreater(self.read(store), 0)
 
-    def test_an_oversized_batch_from_a_serial_table_is_answered_in_part(self):
-        self.start(3)
+    def start_serial(self, **settings):
+        self.start(3, **settings)
         self.assertEqual(Cli(self.cluster.daemons[0])("table", "create", "serial", "--resolver", "serial").returncode, 0)
         self.cluster.wait_table("serial")
+        return self.enterContext(self.cluster.store(0))
+
+    def fill_serial(self, store):
+        for key in self.KEYS:
+            store.put(PutRequest(table="serial", key=key, value=self.VALUE, overwrite=True, options=self.OPTIONS))
+
+    def test_an_oversized_batch_from_a_serial_table_is_answered_in_part(self):
+        store = self.start_serial()
         self.KEYS = [b"%d" % number for number in range(30 if BRIEF else 200)]
-        with self.cluster.store(0) as store:
-            for key in self.KEYS:
-                store.put(PutRequest(table="serial", key=key, value=self.VALUE, overwrite=True, options=self.OPTIONS))
-            for _ in range(2):
-                self.assertGreater(self.read(store, "serial"), 0)
+        self.fill_serial(store)
+        for _ in range(2):
+            self.assertGreater(self.read(store, "serial"), 0)
+
+    def test_a_new_leader_with_full_send_queues_reports_overload(self):
+        """A node that takes over from a stalled leader must write the entries back before it can return them."""
+        store = self.start_serial(limits__peer_queue_bytes="1MiB", limits__peer_buffer_bytes="2MiB")
+        self.KEYS = [b"%d" % number for number in range(30 if BRIEF else 90)]
+        self.fill_serial(store)
+        for stalled in (1, 2):
+            self.cluster.pause(stalled)
+            resume = threading.Timer(0.9, self.cluster.resume, [stalled])
+            resume.start()
+            self.addCleanup(resume.join)
+            self.assertGreater(self.read(store, "serial"), 0)
+            resume.join()

@@ -97,10 +97,10 @@ void SerialOwner::write_done(const port::Turn& turn, base::SlotId name, const re
     asked.vote.synced = answer.synced;
     asked.waits.note_sync(turn, asked.waits.idle_since(), answer.pause, parts_.catalogue.self());
     asked.vote.waited = asked.waits.account(turn);
-    if (answer.ok)
-        (void)parts_.send(turn, asked.from, asked.vote);
-    else
+    if (!answer.ok)
         refuse(turn, asked.from, asked.vote.ref, answer.error);
+    else if (!parts_.send(turn, asked.from, asked.vote) && asked.entry.size() > request::bulky_entry_bytes)
+        refuse(turn, asked.from, asked.vote.ref, request::no_room_for_response());
     asked_.give_back(name);
 }
 

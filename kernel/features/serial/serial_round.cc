@@ -2,10 +2,12 @@
 #include <algorithm>
 
 #include "features/serial/key_changes.h"
+#include "features/serial/reported_error.h"
 #include "features/serial/serial_leader.h"
 #include "kit/hash.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
+#include "wire/codec.h"
 
 namespace ashlar::serial {
 namespace {
@@ -23,6 +25,15 @@ std::optional<kit::SerialEntry> open_or_none(View entry) {
 
 Error no_serial_entry() {
     return fail(Code::corrupt, "a replica holds data for this key that is not a valid serial table entry");
+}
+
+/// Returns the error for a message that could not be queued. Bulky entries can fill the queue to a healthy replica. If
+/// the replica is in fact unreachable, the next round reports that, because it begins with a small message.
+Error not_sent(const wire::Message& message) {
+    if (wire::encoded_bytes(message, wire::protocol_max) > request::bulky_entry_bytes)
+        return fail(Code::overloaded,
+                    "the leader's send queue is full (limits.peer_queue_bytes), or a replica has just failed");
+    return fail(Code::unavailable, "a replica of the key cannot be reached");
 }
 
 }  // namespace
@@ -86,14 +97,14 @@ void SerialLeader::ask(const port::Turn& turn, Round& round, Voter& voter, const
     else if (parts_.send(turn, voter.node, message))
         voter.state = Voter::State::asked;
     else
-        note_failure(round, voter, fail(Code::unavailable, "a replica of the key cannot be reached"));
+        note_failure(round, voter, not_sent(message));
 }
 
 /// Records a replica's failure. The round reports a conflict in preference to other errors, because a retry may succeed
 /// after a conflict.
 void SerialLeader::note_failure(Round& round, Voter& voter, const Error& error) {
     voter.state = Voter::State::no;
-    if (round.trouble.detail.empty() || round.trouble.code != Code::conflict) round.trouble = error;
+    if (round.trouble.detail.empty() || round.trouble.code != Code::conflict) note_error(round.trouble, error);
 }
 
 void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_complete) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "features/serial/reported_error.h"
 #include "kit/hash.h"
 #include "kit/request_id.h"
 #include "kit/text.h"
@@ -124,7 +125,7 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
         if (leader == parts_.catalogue.self()) return leader_.hear(turn, leader, *request);
         if (ops_.send(turn, leader, *request)) break;
         op.asks.back().state = ReplicaRequest::State::no;
-        op.trouble = request::not_asked();
+        note_error(op.trouble, request::not_asked());
     }
     op.epoch_wait.until = turn.now.steady + SilentNodes::after;
 }
@@ -142,7 +143,7 @@ void SerialRouter::pause(const port::Turn& turn, Operation& op) {
 void SerialRouter::lost(const port::Turn& turn, Operation& op) {
     op.asks.back().state = ReplicaRequest::State::no;
     op.serial.repeated = op.writes();
-    op.trouble = fail(Code::unavailable, "the connection to the leader of the key was lost");
+    note_error(op.trouble, fail(Code::unavailable, "the connection to the leader of the key was lost"));
     op.epoch_wait.until = turn.now.steady;
     ops_.park(op.id);
 }
@@ -161,9 +162,10 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const SerialRespons
     if (response.outcome == Outcome::done || response.outcome == Outcome::refused) return reply(turn, *op, response);
     op->serial.repeated = op->serial.repeated || (op->writes() && response.may_have_landed);
     op->writing.applied = op->serial.repeated && !response.is_id_reused();
-    op->trouble = response.fault.none() ? fail(Code::corrupt, "the leader rejected the request without a reason")
-                                        : response.fault.error();
-    if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, {op->trouble, response.fault.reason});
+    const Error error = response.fault.none() ? fail(Code::corrupt, "the leader rejected the request without a reason")
+                                              : response.fault.error();
+    if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, {error, response.fault.reason});
+    note_error(op->trouble, error);
     // Even an immediate retry goes through a timer. The response may come from this node's own SerialLeader, which must
     // not be called again from within its round.
     if (response.outcome == Outcome::again)

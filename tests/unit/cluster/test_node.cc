@@ -246,6 +246,7 @@ bool TestNode::send(const port::Peer& to, port::Channel channel, const wire::Mes
     if (!casting_ || !wire::is_known(message, to.protocol)) return false;
     Said one{to.address.empty() ? std::to_string(to.node.value) : std::string(to.address), channel, to.protocol, {}};
     wire::encode(message, one.message, one.protocol);
+    if (one.message.size() > largest_message || to.node == unreachable) return false;
     said.push_back(std::move(one));
     return true;
 }

@@ -167,6 +167,9 @@ public:
         Bytes message;
     };
     std::deque<Said> said;  ///< messages of this node that were not delivered yet
+    /// Larger messages are refused, as by a send queue that has only its reserve left.
+    std::size_t largest_message = SIZE_MAX;
+    std::optional<NodeId> unreachable;  ///< All messages to this node are refused, as by a link that is down.
     void run(port::WorkQueue lane, port::WorkId id, Work& work, Instant until) override {
         works.push_back(Waiting{lane, id, &work, until});
     }

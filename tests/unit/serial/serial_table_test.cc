@@ -318,6 +318,36 @@ TEST(SerialTable, ALeaderHoldsOnlyAsManyLargeValuesAsItsBudgetAllows) {
     }
 }
 
+/// Checks that a read of the seat is refused while no node can send a large entry, and returns `value` afterwards.
+void expect_overload_while_queues_are_full(TestCluster& cluster, const Bytes& value) {
+    for (const std::uint32_t node : {1u, 2u, 3u}) cluster.at(node).largest_message = 2048;
+    const Answer refused = cluster.get(1, "seat");
+    ASSERT_TRUE(refused.failure);
+    EXPECT_EQ(refused.failure->error.code, Code::overloaded) << refused.value();
+    EXPECT_TRUE(refused.failure->retry_safe);
+    for (const std::uint32_t node : {1u, 2u, 3u}) cluster.at(node).largest_message = SIZE_MAX;
+    EXPECT_TRUE(cluster.get(1, "seat").value() == value);
+}
+
+TEST(SerialTable, AnUnreachableReplicaDoesNotHideThatALeaderCannotQueueAnEntry) {
+    ClusterOptions cast = serial_cast();
+    cast.limits.entry_bytes = 100'000;
+    TestCluster cluster(cast);
+    const Bytes value(90'000, 'a');
+    for (const std::uint32_t node : {1u, 2u}) copy_seat(cluster, unfinished(value, 0, 1), node);
+    cluster.at(1).unreachable = cluster.at(2).unreachable = NodeId{3};
+    expect_overload_while_queues_are_full(cluster, value);
+}
+
+TEST(SerialTable, AReplicaThatCannotQueueItsEntryReportsOverload) {
+    ClusterOptions cast = serial_cast();
+    cast.limits.entry_bytes = 100'000;
+    TestCluster cluster(cast);
+    const Bytes value(90'000, 'a');
+    for (const std::uint32_t node : {1u, 2u, 3u}) copy_seat(cluster, unfinished(value, 0, node), node);
+    expect_overload_while_queues_are_full(cluster, value);
+}
+
 TEST(SerialTable, RejectsOtherConsistencyLevelsAndUnsyncedWrites) {
     TestCluster cluster(serial_cast());
     EXPECT_NE(cluster.get(1, "seat", one).value().find("needs a majority of the replicas"), std::string::npos);
