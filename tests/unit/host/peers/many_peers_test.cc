@@ -117,7 +117,7 @@ TEST(ManyPeers, AQueueThatLargeEntriesHaveFilledHasABoundedReserveForSmallMessag
     limits.all_queues_bytes = 2 << 20;
     PeerNode node({.node = 1, .limits = limits});
     const std::list<BlackHole> slow(2);
-    std::size_t small = 0, medium = 0;
+    std::size_t small = 0, medium = 0, large = 0;
     node.on_loop([&] {
         const auto fill = [&](NodeId id, const BlackHole& peer, std::size_t entry_bytes) {
             const Bytes entry(entry_bytes, 'e');
@@ -131,12 +131,15 @@ TEST(ManyPeers, AQueueThatLargeEntriesHaveFilledHasABoundedReserveForSmallMessag
         // The second queue uses so much of the budget that the first one is far above its allowance.
         fill(NodeId{2}, slow.front(), 100'000);
         fill(NodeId{3}, slow.back(), 100'000);
+        large = fill(NodeId{2}, slow.front(), 40'000);
         medium = fill(NodeId{2}, slow.front(), 5'000);
         small = fill(NodeId{2}, slow.front(), 500);
     });
-    EXPECT_EQ(medium, 0u);
+    EXPECT_EQ(large, 0u);
+    EXPECT_GT(medium, limits.queue_bytes / 32);
+    EXPECT_LE(medium, limits.queue_bytes / 16);
     EXPECT_GT(small, limits.queue_bytes / 32);
-    EXPECT_LE(small, limits.queue_bytes / 16);
+    EXPECT_LE(small + medium, limits.queue_bytes / 8);
 }
 
 TEST(ManyPeers, IdleConnectionsCloseWithoutThePeerBeingReportedAsLost) {
