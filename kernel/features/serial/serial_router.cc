@@ -18,6 +18,17 @@ namespace {
 /// The bounds on the random, exponential backoff after a conflict. No leader wins if all replicas retry at once.
 constexpr Duration conflict_pause_least = milliseconds(4);
 constexpr Duration conflict_pause_most = milliseconds(128);
+/// The time for which a request waits for its first leader, as long as other messages show that the leader is alive.
+constexpr Duration busy_leader_wait = milliseconds(1200);
+
+/// Returns when to give up on the leader that was asked last, whose latest sign of life arrived at `heard`. The
+/// responses of a busy leader queue behind other messages, and replacing it would add to the load. Each further leader
+/// is given more time, so that one of them can finish even if all are slow.
+Instant give_up_time(const Operation& op, Instant heard) {
+    const Instant asked = op.asks.back().sent;
+    const Duration spent = asked - op.began;
+    return std::min(heard + SilentNodes::after, asked + busy_leader_wait) + spent;
+}
 
 SerialRequest::Kind serial_kind(port::Call call) {
     using Kind = SerialRequest::Kind;
@@ -105,6 +116,11 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
         kit::mark_as_timed(op.request);
     }
     if (op.awaits_replicas()) {
+        const Instant until = give_up_time(op, parts_.silent.last_sign_of_life(op.asks.back().target.node));
+        if (turn.now.steady < until) {
+            op.epoch_wait.until = until;
+            return;
+        }
         op.asks.back().state = ReplicaRequest::State::no;
         parts_.silent.note(op.asks.back().target.node, turn.now.steady);
         op.serial.repeated = op.writes();

@@ -23,6 +23,7 @@ SerialTables::SerialTables(const node::Environment& environment, const node::Met
       router_(parts_, protocol.operations, protocol.lifecycle, leader_, environment.run_id) {}
 
 void SerialTables::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
+    silent_.note_message(from, turn.now.steady);
     if (const auto* vote = wire::get_if<SerialVote>(message)) return leader_.hear(turn, from, *vote);
     if (const auto* read = wire::get_if<SerialRead>(message)) return owner_.hear(turn, from, *read);
     if (const auto* write = wire::get_if<SerialWrite>(message)) return owner_.hear(turn, from, *write);

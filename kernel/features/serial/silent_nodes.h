@@ -2,6 +2,7 @@
 // long before the failure detector marks them down. This affects only who is asked, and never safety. Event loop only.
 #pragma once
 
+#include <algorithm>
 #include <map>
 
 #include "member/members.h"
@@ -26,6 +27,16 @@ public:
         return at != since_.end() && (now < at->second + seconds(1) || members_.heard(node) <= at->second);
     }
 
+    /// Records a message about a serial table, which the failure detector does not see.
+    void note_message(NodeId node, Instant now) {
+        const bool is_new = last_message_.insert_or_assign(node, now).second;
+        if (is_new) std::erase_if(last_message_, [now](const auto& one) { return one.second + seconds(60) < now; });
+    }
+    Instant last_sign_of_life(NodeId node) const {
+        const auto at = last_message_.find(node);
+        return std::max(members_.heard(node), at == last_message_.end() ? Instant{0} : at->second);
+    }
+
     /// Records that a replica has answered "not yet", for example while it stores its promise. Returns whether it is
     /// still worth waiting for. A replica that has given no other answer for a second is treated as silent.
     bool defers(NodeId node, Instant now) {
@@ -42,6 +53,7 @@ private:
     };
     const member::Members& members_;
     std::map<NodeId, Instant> since_;
+    std::map<NodeId, Instant> last_message_;
     std::map<NodeId, Deferring> deferring_;
 };
 

@@ -82,6 +82,34 @@ TEST(SerialTable, APartitionedLeaderReturnsNoStaleValue) {
     EXPECT_EQ(cluster.get(1, "seat").value(), "bob");
 }
 
+/// Sends a read to node 2 and delays the leader's responses for `tenths` of a second, during which the leader keeps
+/// replicating another key.
+port::Ticket read_from_busy_leader(TestCluster& cluster, int tenths) {
+    EXPECT_TRUE(cluster.put(1, "seat", "ann").ok());
+    cluster.hold_back(std::string(wire::name_of(serial::SerialResponse{})));
+    const port::Ticket ticket = cluster.at(2).send(TestNode::order_of(port::Call::get, "seat"));
+    for (int i = 0; i < tenths; ++i) {
+        cluster.at(1).send(TestNode::order_of(port::Call::put, "another seat", "bob"));
+        cluster.run(milliseconds(100));
+    }
+    return ticket;
+}
+
+TEST(SerialTable, ALeaderThatRespondsLateIsNotReplacedWhileItsOtherMessagesArrive) {
+    TestCluster cluster(serial_cast());
+    const port::Ticket ticket = read_from_busy_leader(cluster, 9);
+    ASSERT_FALSE(cluster.at(2).take(ticket)) << "another replica has taken over";
+    cluster.let_go();
+    cluster.run(milliseconds(50));
+    EXPECT_EQ(cluster.at(2).take(ticket).value().value(), "ann");
+}
+
+TEST(SerialTable, ALeaderThatNeverRespondsIsReplacedAlthoughItsOtherMessagesArrive) {
+    TestCluster cluster(serial_cast());
+    const port::Ticket ticket = read_from_busy_leader(cluster, 15);
+    EXPECT_EQ(cluster.at(2).take(ticket).value().value(), "ann");
+}
+
 TEST(SerialTable, AReplicaRejectsAnOldBallotEvenAfterARestart) {
     TestCluster cluster(serial_cast());
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());

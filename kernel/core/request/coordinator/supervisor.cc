@@ -135,7 +135,10 @@ void Supervisor::repeat_stage(const port::Turn& turn, base::SlotId was) {
         lifecycle_.refuse(turn, was, renewed.error());
         return ops_.park(was);  // A refused write may still wait for its remaining replicas.
     }
-    const base::SlotId id = ops_.rename(was);
+    // A new ID discards the responses to the previous attempt, but a slow leader's response may still be wanted. No
+    // leader is asked twice under one ID, because a second attempt follows a pause, in which none is awaited.
+    const bool awaits_leader = ops_.at(was).stage() == Stage::with_leader && ops_.at(was).awaits_replicas();
+    const base::SlotId id = awaits_leader ? was : ops_.rename(was);
     Operation& op = ops_.at(id);
     op.epoch_wait.until = port::never;
     if (op.is_touching()) {
