@@ -142,6 +142,7 @@ class Run:
             self.progress.read_parts()
 
     def run_extended_checks(self, all_of_them: bool, options: list[str]) -> None:
+        os.environ.pop("ASHLAR_SIM_HALF", None)  # A check is recorded as passed for --full too, so it must run all of its seeds.
         due = subprocess.run(["tests/turns.py", "--all" if all_of_them else "--check"], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
         for name in [line.split()[0] for line in due.stdout.splitlines()]:
             self.progress.say(f"extended check: {name}")
