@@ -84,10 +84,12 @@ TEST(SerialTable, APartitionedLeaderReturnsNoStaleValue) {
 
 /// Sends a read to node 2 and delays the leader's responses for `tenths` of a second, during which the leader keeps
 /// replicating another key.
-port::Ticket read_from_busy_leader(TestCluster& cluster, int tenths) {
+port::Ticket read_from_busy_leader(TestCluster& cluster, int tenths, Duration timeout = seconds(5)) {
     EXPECT_TRUE(cluster.put(1, "seat", "ann").ok());
-    cluster.hold_back(std::string(wire::name_of(serial::SerialResponse{})));
-    const port::Ticket ticket = cluster.at(2).send(TestNode::order_of(port::Call::get, "seat"));
+    cluster.hold_back("serial_response");
+    port::Request get = TestNode::order_of(port::Call::get, "seat");
+    get.deadline = cluster.at(2).now.steady + timeout;
+    const port::Ticket ticket = cluster.at(2).send(get);
     for (int i = 0; i < tenths; ++i) {
         cluster.at(1).send(TestNode::order_of(port::Call::put, "another seat", "bob"));
         cluster.run(milliseconds(100));
@@ -107,6 +109,12 @@ TEST(SerialTable, ALeaderThatRespondsLateIsNotReplacedWhileItsOtherMessagesArriv
 TEST(SerialTable, ALeaderThatNeverRespondsIsReplacedAlthoughItsOtherMessagesArrive) {
     TestCluster cluster(serial_cast());
     const port::Ticket ticket = read_from_busy_leader(cluster, 15);
+    EXPECT_EQ(cluster.at(2).take(ticket).value().value(), "ann");
+}
+
+TEST(SerialTable, AShortTimeoutLeavesTimeToReplaceALeaderThatSeemsBusy) {
+    TestCluster cluster(serial_cast());
+    const port::Ticket ticket = read_from_busy_leader(cluster, 9, seconds(1));
     EXPECT_EQ(cluster.at(2).take(ticket).value().value(), "ann");
 }
 
