@@ -23,13 +23,13 @@ constexpr Duration busy_leader_wait = milliseconds(1200);
 
 /// Returns when to give up on the leader that was asked last, whose latest sign of life arrived at `heard`. The
 /// responses of a busy leader queue behind other messages, and replacing it would add to the load. Each further leader
-/// is given more time, so that one of them can finish even if all are slow. The wait is not extended beyond half of
-/// the timeout, because a leader that can send but not receive also seems busy.
+/// is given more time, so that one of them can finish even if all are slow. Waits are extended only in the first half
+/// of the timeout, because a leader that can send but not receive also seems busy.
 Instant give_up_time(const Operation& op, Instant heard) {
     const Instant asked = op.asks.back().sent;
     const Duration spent = asked - op.began;
-    const Duration half_timeout{(op.deadline - op.began).us / 2};
-    return std::min({heard + SilentNodes::after + spent, asked + busy_leader_wait + spent, asked + half_timeout});
+    const Instant halfway = op.began + Duration{(op.deadline - op.began).us / 2};
+    return std::min({heard + SilentNodes::after + spent, asked + busy_leader_wait + spent, halfway});
 }
 
 SerialRequest::Kind serial_kind(port::Call call) {
