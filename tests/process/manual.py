@@ -49,7 +49,7 @@ IDENTIFIERS = re.compile(r"\d{4}-\d\d-\d\d[T ][\d:.-]+Z?|\b\d+(\.\d+){3}(:\d+)?|
 NUMBERS = re.compile(r"(?<![\w#])\d+([.,]\d+)*( ?(ns|us|µs|ms|s|min|m|h|d|[KMGT]i?B|B|bytes?|(second|minute|hour|day)s?)\b)?")
 PRINTED = {"python": r"print\(.*\)  +# (.*)$", "js": r"console\.log\(.*\)  +// (.*)$", "go": r"fmt\.Print\w*\(.*\) +// (.*)$"}
 # The libraries' default timeout of two seconds may be too short on a busy machine.
-PATIENT = {"python": ("ashlar.connect()", "ashlar.connect(timeout=30)"),
+PATIENT = {"python": (".connect()", ".connect(timeout=30)"),
            "js": ("connect()", "connect(undefined, { timeout: 30000 })"),
            "go": ('ashlar.Open("")', 'ashlar.Open("", ashlar.Options{Timeout: 30e9})')}
 
