@@ -1,11 +1,14 @@
 """Tests how tools/test turns names into tests and build targets, with the real tests of the build directory given as its argument."""
+import os
 import pathlib
 import sys
 import unittest
+import unittest.mock
 
 from catalogue import ROOT, Catalogue, UnknownName, declared_targets
-from main import quick_set
+from main import classes_of, has_time_for, out_of_turn, quick_set, read_list
 
+os.environ.pop("ASHLAR_OUT_OF_TURN", None)
 CATALOGUE = Catalogue(pathlib.Path(sys.argv.pop(1)).resolve(), lambda targets: None)
 
 
@@ -72,6 +75,23 @@ class Names(unittest.TestCase):
 
     def test_ci_runs_every_test_of_the_quick_set(self) -> None:
         self.assertLess(CATALOGUE.select(quick_set()[0]).keys(), CATALOGUE.regular().keys())
+
+
+class Turns(unittest.TestCase):
+    def test_each_slow_test_exists_and_runs_once_in_three_commits(self) -> None:
+        for name in read_list("slowest.txt"):
+            self.assertIn(name, classes_of(CATALOGUE.process_cases).union(CATALOGUE.regular()))
+            self.assertEqual(sum(name not in out_of_turn(commits) for commits in (7, 8, 9)), 1, name)
+
+    def test_only_the_classes_that_are_out_of_turn_are_left_out(self) -> None:
+        with unittest.mock.patch.dict(os.environ, ASHLAR_OUT_OF_TURN="sim days,cases_samples.Samples"):
+            remaining = Catalogue(CATALOGUE.build, CATALOGUE.make).process_cases
+        self.assertEqual(classes_of(CATALOGUE.process_cases) - classes_of(remaining), {"cases_samples.Samples"})
+
+    def test_an_extended_check_starts_unless_it_might_exceed_a_given_limit(self) -> None:
+        for allowed, expected in ("", True), ("4800", True), ("4000", False):
+            with unittest.mock.patch.dict(os.environ, ASHLAR_SECONDS_ALLOWED=allowed):
+                self.assertEqual(has_time_for(10, 3000), expected)
 
 
 if __name__ == "__main__":

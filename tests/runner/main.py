@@ -17,6 +17,7 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 import types
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
@@ -29,6 +30,8 @@ BUILD = ROOT / "build"
 # --list uses a directory and a lock of its own, so that it does not disturb a run in progress.
 LOGS = BUILD / ("test-list" if "--list" in sys.argv else "test-run")
 LOG_LINES_SHOWN = 60
+# On a slow machine, an extended check takes about this many times as long as tests/turns.py says.
+SLOW_MACHINE_FACTOR = 3
 CORES = len(os.sched_getaffinity(0))
 
 
@@ -50,6 +53,8 @@ class Run:
         (LOGS / "begun").touch()
         self.progress = Progress(LOGS / "parts", float(os.environ.get("ASHLAR_SECONDS", 0)))
         self.is_broken = False
+        self.out_of_turn: list[str] = []
+        self.checks_without_time: list[str] = []
         self.children: set[int] = set()
         self.failed_logs: list[pathlib.Path] = []
         for number in signal.SIGHUP, signal.SIGINT, signal.SIGPIPE, signal.SIGTERM:
@@ -142,9 +147,14 @@ class Run:
             self.progress.read_parts()
 
     def run_extended_checks(self, all_of_them: bool, options: list[str]) -> None:
-        os.environ.pop("ASHLAR_SIM_HALF", None)  # A check is recorded as passed for --full too, so it must run all of its seeds.
+        # A check is recorded as passed for --full too, so it must run all of its seeds and classes.
+        for variable in "ASHLAR_SIM_HALF", "ASHLAR_OUT_OF_TURN":
+            os.environ.pop(variable, None)
         due = subprocess.run(["tests/turns.py", "--all" if all_of_them else "--check"], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
-        for name in [line.split()[0] for line in due.stdout.splitlines()]:
+        for name, minutes in map(str.split, due.stdout.splitlines()):
+            if not all_of_them and not has_time_for(int(minutes), time.monotonic() - self.progress.begun):
+                self.checks_without_time.append(name)
+                continue
             self.progress.say(f"extended check: {name}")
             has_passed, self.progress.cpu_seconds[f"extended check {name}"] = self.execute(["tools/check", *options, name], None, {})
             if has_passed:
@@ -171,24 +181,43 @@ def name_of_part(catalogue: Catalogue, words: list[str]) -> str | None:
     return words[0] if test is None else None if test.name == "process" else test.name
 
 
+def read_list(name: str) -> list[str]:
+    """Returns the lines of a file in the directory `tests`, without comments and empty lines."""
+    lines = [line.partition("#")[0].strip() for line in (ROOT / "tests" / name).read_text(encoding="utf-8").splitlines()]
+    return [line for line in lines if line]
+
+
+def out_of_turn(commits: int) -> list[str]:
+    """Returns the tests that --check leaves to the next two commits."""
+    return [name for index, name in enumerate(read_list("slowest.txt")) if (index - commits) % 3 != 0]
+
+
+def has_time_for(minutes: int, seconds_used: float) -> bool:
+    return seconds_used + 60 * minutes * SLOW_MACHINE_FACTOR <= float(os.environ.get("ASHLAR_SECONDS_ALLOWED") or "inf")
+
+
 def quick_set() -> tuple[list[str], list[str]]:
     """Returns the names in tests/quick.txt, and the build targets that it lists."""
-    lines = [line.partition("#")[0].strip() for line in (ROOT / "tests/quick.txt").read_text(encoding="utf-8").splitlines()]
-    return [line for line in lines if line and not line.startswith("build ")], [line.split()[1] for line in lines if line.startswith("build ")]
+    lines = read_list("quick.txt")
+    return [line for line in lines if not line.startswith("build ")], [line.split()[1] for line in lines if line.startswith("build ")]
 
 
-def print_omissions(catalogue: Catalogue, selection: Selection, runs_extended_check: bool) -> None:
+def print_omissions(catalogue: Catalogue, selection: Selection, run: Run, runs_extended_check: bool) -> None:
     left_out = collections.defaultdict(list)
     for name in catalogue.regular():
-        if name not in selection:
+        if name not in selection and name not in run.out_of_turn:
             left_out[min(catalogue.tests[name].suites - {"threads"}, default="contract")].append(name)
     print("\nThis run left out:")
     if cases := selection.get("process"):
         print(f"  - {len(catalogue.process_cases) - len(cases)} of the {len(catalogue.process_cases)} cases of the suite process")
     for suite, names in left_out.items():
         print(f"  - {len(names)} of the tests of the suite {suite}: {', '.join(names[:4])}{', ...' if len(names) > 4 else ''}")
-    if left_out:
+    if run.out_of_turn:
+        print(f"  - the slow tests whose turn it is not: {', '.join(run.out_of_turn)}")
+    if left_out or run.out_of_turn:
         print("    Run these with tools/test --all, or some of them with tools/test NAME.")
+    for name in run.checks_without_time:
+        print(f"  - the extended check {name}, which is due but might not end within ASHLAR_SECONDS_ALLOWED")
     print(f"  - half of the simulator's fixed seeds, and the {'other ' if runs_extended_check else ''}extended checks, such as the sanitizers")
     print("    Run these with tools/test --full, or one check with tools/check NAME.")
 
@@ -201,11 +230,11 @@ def main(words: list[str]) -> int:
     if names and is_all:
         print("tools/test: give either names or one of --all, --check, --full and --deep", file=sys.stderr)
         return 2
+    commits = int(subprocess.run(["git", "rev-list", "--count", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False).stdout or 0)
     if names:
         os.environ["ASHLAR_PASSED"] = "no"
     elif not is_full:
-        commits = subprocess.run(["git", "rev-list", "--count", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False).stdout
-        os.environ["ASHLAR_SIM_HALF"] = str((int(commits or 0) + 1) % 2 + 1)
+        os.environ["ASHLAR_SIM_HALF"] = str((commits + 1) % 2 + 1)
     if "--deep" in words:
         os.environ["ASHLAR_DEEP"] = "1"
 
@@ -215,6 +244,10 @@ def main(words: list[str]) -> int:
         catalogue = Catalogue(BUILD, lambda targets: run.make("configuring", targets, []))
         directory = pathlib.Path(os.environ.get("ASHLAR_CALLED_FROM", ROOT))
         selection = catalogue.regular() if is_all else catalogue.select(names, directory) if names else catalogue.select(quick_set()[0])
+        if has_check and not is_full:
+            run.out_of_turn = out_of_turn(commits)
+            selection = {name: cases for name, cases in selection.items() if name not in run.out_of_turn}
+            os.environ["ASHLAR_OUT_OF_TURN"] = ",".join(run.out_of_turn)  # tests/process/run.py leaves out these classes.
         if "--list" in words:
             for name, cases in selection.items():
                 listed = catalogue.process_cases if name == "process" and cases is None else sorted(one for one in cases or () if "*" not in one or "." not in one)
@@ -239,7 +272,7 @@ def main(words: list[str]) -> int:
     run.progress.say("done")
     run.progress.print_costs()
     if not names and not is_full:
-        print_omissions(catalogue, selection, has_check)
+        print_omissions(catalogue, selection, run, has_check)
     print()
     return count.main(run.is_broken, run.progress.failed, LOGS / "begun", sorted(ROOT.glob("build*/meson-logs/*.junit.xml")))
 
