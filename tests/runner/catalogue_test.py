@@ -1,4 +1,6 @@
 """Tests how tools/test turns names into tests and build targets, with the real tests of the build directory given as its argument."""
+import contextlib
+import io
 import os
 import pathlib
 import sys
@@ -6,7 +8,7 @@ import unittest
 import unittest.mock
 
 from catalogue import ROOT, Catalogue, UnknownName, declared_targets
-from main import classes_of, has_time_for, out_of_turn, quick_set, read_list
+from main import classes_of, has_time_for, main, out_of_turn, quick_set, read_list, with_substitute
 
 os.environ.pop("ASHLAR_OUT_OF_TURN", None)
 CATALOGUE = Catalogue(pathlib.Path(sys.argv.pop(1)).resolve(), lambda targets: None)
@@ -89,9 +91,27 @@ class Turns(unittest.TestCase):
         self.assertEqual(classes_of(CATALOGUE.process_cases) - classes_of(remaining), {"cases_samples.Samples"})
 
     def test_an_extended_check_starts_unless_it_might_exceed_a_given_limit(self) -> None:
-        for allowed, expected in ("", True), ("4800", True), ("4000", False):
-            with unittest.mock.patch.dict(os.environ, ASHLAR_SECONDS_ALLOWED=allowed):
-                self.assertEqual(has_time_for(10, 3000), expected)
+        for allowed, expected in (None, True), (4800, True), (4000, False), (0, False):
+            self.assertEqual(has_time_for(10, 3000, allowed), expected)
+
+    def test_a_shorter_check_is_added_only_if_no_chosen_check_fits(self) -> None:
+        due = [("tsan", 12), ("mixed", 10), ("large", 9), ("twin", 3), ("fuzz", 3)]
+        for minutes_left, added in (12, []), (10, []), (5, [("twin", 3)]), (2, []):
+            self.assertEqual(with_substitute(due[:2], due, lambda minutes, left=minutes_left: minutes <= left), due[:2] + added)
+
+    def test_a_malformed_limit_is_refused_before_anything_runs(self) -> None:
+        with unittest.mock.patch.dict(os.environ, ASHLAR_SECONDS_ALLOWED="80m"), contextlib.redirect_stderr(io.StringIO()) as errors:
+            with unittest.mock.patch("main.Run", side_effect=AssertionError("a run was started")):
+                self.assertEqual(main(["--check"]), 2)
+        self.assertIn("80m", errors.getvalue())
+
+    def test_a_full_run_ignores_inherited_filters(self) -> None:
+        with unittest.mock.patch.dict(os.environ, ASHLAR_OUT_OF_TURN="cases_samples.Samples", ASHLAR_SIM_HALF="1"):
+            # A real Run would wait for the lock of the run that started this test.
+            with unittest.mock.patch("main.Run"), unittest.mock.patch("main.BUILD", CATALOGUE.build), contextlib.redirect_stdout(io.StringIO()) as listed:
+                self.assertEqual(main(["--full", "--list"]), 0)
+            self.assertNotIn("ASHLAR_SIM_HALF", os.environ)
+        self.assertIn("cases_samples.Samples.", listed.getvalue())
 
 
 if __name__ == "__main__":

@@ -19,6 +19,7 @@ import sys
 import threading
 import time
 import types
+from collections.abc import Callable
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
 
@@ -33,6 +34,9 @@ LOG_LINES_SHOWN = 60
 # On a slow machine, an extended check takes about this many times as long as tests/turns.py says.
 SLOW_MACHINE_FACTOR = 3
 CORES = len(os.sched_getaffinity(0))
+
+# The names of extended checks, each with the minutes that it takes.
+Checks = list[tuple[str, int]]
 
 
 class BuildFailed(Exception):
@@ -146,13 +150,16 @@ class Run:
             waiting.join()
             self.progress.read_parts()
 
-    def run_extended_checks(self, all_of_them: bool, options: list[str]) -> None:
+    def run_extended_checks(self, all_of_them: bool, options: list[str], seconds_allowed: int | None) -> None:
         # A check is recorded as passed for --full too, so it must run all of its seeds and classes.
-        for variable in "ASHLAR_SIM_HALF", "ASHLAR_OUT_OF_TURN":
-            os.environ.pop(variable, None)
-        due = subprocess.run(["tests/turns.py", "--all" if all_of_them else "--check"], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
-        for name, minutes in map(str.split, due.stdout.splitlines()):
-            if not all_of_them and not has_time_for(int(minutes), time.monotonic() - self.progress.begun):
+        clear_test_filters()
+
+        def fits(minutes: int) -> bool:
+            return all_of_them or has_time_for(minutes, time.monotonic() - self.progress.begun, seconds_allowed)
+
+        checks = due_checks("--all") if all_of_them else with_substitute(due_checks("--check"), due_checks(), fits)
+        for name, minutes in checks:
+            if not fits(minutes):
                 self.checks_without_time.append(name)
                 continue
             self.progress.say(f"extended check: {name}")
@@ -192,8 +199,25 @@ def out_of_turn(commits: int) -> list[str]:
     return [name for index, name in enumerate(read_list("slowest.txt")) if (index - commits) % 3 != 0]
 
 
-def has_time_for(minutes: int, seconds_used: float) -> bool:
-    return seconds_used + 60 * minutes * SLOW_MACHINE_FACTOR <= float(os.environ.get("ASHLAR_SECONDS_ALLOWED") or "inf")
+def clear_test_filters() -> None:
+    for variable in "ASHLAR_SIM_HALF", "ASHLAR_OUT_OF_TURN":
+        os.environ.pop(variable, None)
+
+
+def due_checks(*options: str) -> Checks:
+    listed = subprocess.run(["tests/turns.py", *options], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
+    return [(name, int(minutes)) for name, minutes in map(str.split, listed.stdout.splitlines())]
+
+
+def with_substitute(chosen: Checks, due: Checks, fits: Callable[[int], bool]) -> Checks:
+    """Returns the chosen checks. If there is time for none of them, it adds the first due check for which there is."""
+    if any(fits(minutes) for _, minutes in chosen):
+        return chosen
+    return chosen + [(name, minutes) for name, minutes in due if fits(minutes)][:1]
+
+
+def has_time_for(minutes: int, seconds_used: float, seconds_allowed: int | None) -> bool:
+    return seconds_allowed is None or seconds_used + 60 * minutes * SLOW_MACHINE_FACTOR <= seconds_allowed
 
 
 def quick_set() -> tuple[list[str], list[str]]:
@@ -230,6 +254,13 @@ def main(words: list[str]) -> int:
     if names and is_all:
         print("tools/test: give either names or one of --all, --check, --full and --deep", file=sys.stderr)
         return 2
+    limit = os.environ.get("ASHLAR_SECONDS_ALLOWED")
+    try:
+        seconds_allowed = int(limit) if limit else None
+    except ValueError:
+        print(f"tools/test: ASHLAR_SECONDS_ALLOWED must be a whole number of seconds, not '{limit}'", file=sys.stderr)
+        return 2
+    clear_test_filters()  # Inherited values would leave out tests without the summary saying so.
     commits = int(subprocess.run(["git", "rev-list", "--count", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False).stdout or 0)
     if names:
         os.environ["ASHLAR_PASSED"] = "no"
@@ -268,7 +299,7 @@ def main(words: list[str]) -> int:
     for log in run.failed_logs:
         print(log.read_text(errors="replace"), flush=True)
     if is_full or has_check:
-        run.run_extended_checks(is_full, ["--no-packages"] if "--no-packages" in words else [])
+        run.run_extended_checks(is_full, ["--no-packages"] if "--no-packages" in words else [], seconds_allowed)
     run.progress.say("done")
     run.progress.print_costs()
     if not names and not is_full:
