@@ -118,6 +118,7 @@ private:
     void start_following();
     bool are_members_up() const;
     bool has_joined_and_left() const;
+    void count_cut_logs(const ledger::Agreed& next);
     void restart_one();
     std::optional<port::AdminCall> feed_change() const;
     void change_feed(port::AdminCall call);
@@ -297,6 +298,9 @@ private:
         std::optional<Terms> terms;  ///< Of the followers' own table, unless it has the defaults.
         bool is_changing = false;    ///< The operator is waiting for a response.
         bool is_settled = false;     ///< The cluster has converged, and clients call only its members.
+        ledger::Agreed metadata;     ///< The latest that count_cut_logs() has seen.
+        Instant stepped_at{0};       ///< When a rebalancing last began, advanced or ended.
+        std::size_t cut_logs = 0;
     } feed_faults_;
     SeededRandom clock_faults_{0};
     std::map<Epoch, Agreed> agreed_;              ///< as first seen

@@ -85,7 +85,7 @@ void Cluster::make_feed_clients() {
     };
     context.may_have_lost_a_log = [this] {
         const bool has_one_replica = storm_.by_site.empty() && storm_.replicas == 1;
-        return has_one_replica && has_joined_and_left();
+        return feed_faults_.cut_logs >= 2 || (has_one_replica && has_joined_and_left());
     };
     feed_ = std::make_unique<FeedClients>(*town_, std::move(context), std::move(setup), random.next());
 }
@@ -100,6 +100,21 @@ bool Cluster::has_joined_and_left() const {
             if (!is_in(agreed_.begin()->second, member.node) && !is_in(agreed_.rbegin()->second, member.node))
                 return true;
     return false;
+}
+
+/// Counts the joining nodes that a cancellation has removed before followers could finish their change logs, because
+/// they were still receiving writes or the rebalancing had only just taken a step.
+void Cluster::count_cut_logs(const ledger::Agreed& next) {
+    constexpr Duration time_to_read = seconds(5);
+    FeedFaults& faults = feed_faults_;
+    const ledger::Agreed& before = faults.metadata;
+    if (next.epoch() <= before.epoch()) return;
+    const auto is_joint = [](const port::RingSpan& span) { return span.stage == port::MoveStage::joint; };
+    if (std::ranges::any_of(before.move.spans, is_joint) || agenda_.now() < faults.stepped_at + time_to_read)
+        for (const Member& member : before.ring.members)
+            if (next.member(member.node) == nullptr) ++faults.cut_logs;
+    if (next.move.spans != before.move.spans) faults.stepped_at = agenda_.now();
+    faults.metadata = next;
 }
 
 void Cluster::start_feed() {

@@ -53,6 +53,7 @@ void Cluster::agreed(std::uint32_t place) {
     }
     // The first one stays: the partitions of all are compared with it.
     if (agreed_.size() > epochs_kept) agreed_.erase(std::next(agreed_.begin()));
+    if (feed_faults_.is_routine) count_cut_logs(post.machine->agreed());
     strike(epoch);
 }
 

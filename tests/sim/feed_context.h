@@ -26,7 +26,7 @@ struct FeedContext {
     std::function<std::vector<Machine*>()> machines;
     /// Receives each key that a follower was given, with the time at which its call began.
     std::function<void(const std::string& table, Instant began, const OwnedAnswer::One&)> delivered = nullptr;
-    /// Whether a node that was the only replica of some keys may have left before a follower read its change log.
+    /// Whether two nodes, or the only replica of some keys, may have left before a follower read their change logs.
     std::function<bool()> may_have_lost_a_log = [] { return false; };
     Phase phase = Phase::faults;
     std::uint64_t calls = 0;

@@ -238,6 +238,37 @@ void expect_clean_end(FeedStage& stage) {
     EXPECT_EQ(outcome.trouble, "");
 }
 
+/// Plans a join that moves every partition, so that no partition follows the new ring until the script allows it.
+void begin_two_joins(FeedStage& stage) {
+    stage.change_ring(plan_of({"n3", "n4"}, {}, {"n1", "n2"}));
+}
+
+void cancel_two_joins(FeedStage& stage) {
+    stage.cancel_move();
+    EXPECT_EQ(stage.at(0).agreed().departures.list.size(), 2u);
+}
+
+TEST(FeedFollowers, NeedNoSnapshotIfAJoinIsCancelledBeforeTheNewNodesReceiveWrites) {
+    FeedStage stage(2, Sabotage::none, is_verbose());
+    begin_two_joins(stage);
+    stage.follow(everybody);
+    stage.put({0, 1, 2});
+    cancel_two_joins(stage);
+    expect_clean_end(stage);
+    EXPECT_EQ(stage.counts().later_snapshots, 0u);
+}
+
+TEST(FeedFollowers, TakeASnapshotIfAJoinIsCancelledWhileTheNewNodesReceiveWrites) {
+    FeedStage stage(2, Sabotage::none, is_verbose());
+    begin_two_joins(stage);
+    stage.move_until_joint();
+    miss_first_record(stage);
+    deliver_late_writes(stage, {3, 4});
+    cancel_two_joins(stage);
+    expect_clean_end(stage);
+    EXPECT_EQ(stage.counts().later_snapshots, 1u);
+}
+
 TEST(FeedFollowers, ManyPendingFeedCallsNeitherDelayAWriteNorUseUpItsRateLimit) {
     FeedStage stage(0, Sabotage::none, is_verbose());
     stage.alter_table("requests-a-second", "50");

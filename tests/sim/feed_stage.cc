@@ -202,6 +202,15 @@ void FeedStage::restart_cleanly(const Places& places) {
     start_all();
 }
 
+void FeedStage::move_until_joint() {
+    may_move_ = Move::joint;
+    comparing_ = all();
+    if (!wait_until(patience, [this] { return move_at(driver()) == Move::joint; }))
+        complain("the partition is not joint");
+    comparing_.clear();
+    wait(seconds(1));
+}
+
 void FeedStage::move_until_verified() {
     comparing_ = all();
     let_move(Move::joint);
@@ -215,6 +224,14 @@ void FeedStage::finish_move() {
     if (!wait_until(seconds(300), [this] { return !driver().moves(); })) complain("the move does not end");
     wait(seconds(1));
     comparing_.clear();
+}
+
+void FeedStage::cancel_move() {
+    may_move_ = Move::arrived;
+    server::RingRequest cancel;
+    cancel.action = server::RingRequest::Action::cancel;
+    administer({server::ChangeRing{cancel}});
+    wait(seconds(1));
 }
 
 FeedStage::Outcome FeedStage::end() {

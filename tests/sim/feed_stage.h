@@ -46,10 +46,14 @@ public:
     void recreate_table(const Places& ignorant = {});
     void alter_table(const std::string& setting, const std::string& value);
     void restart_cleanly(const Places& places);
+    /// Rebalances until both the old and the new replicas receive the key's writes, but does not let them be compared.
+    void move_until_joint();
     /// Rebalances until both the old and the new replicas receive the key's writes and are verified in sync.
     void move_until_verified();
     /// Runs the rebalancing to its end, including the departure of leaving members.
     void finish_move();
+    /// Cancels a rebalancing that is waiting for anti-entropy.
+    void cancel_move();
 
     /// Ends the script: delivers all messages, lets the follower catch up, and compares its copy with a get.
     Outcome end();

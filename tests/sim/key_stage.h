@@ -91,6 +91,7 @@ protected:
     Outcome outcome_;
     bool is_open_ = true;  ///< While set, all messages are delivered, whatever the script says.
     Places comparing_;
+    Move may_move_ = Move::arrived;
 
 private:
     void build(Cast cast, Sabotage sabotage);
@@ -102,7 +103,6 @@ private:
     Storm storm_;
     Network network_;
     std::vector<std::unique_ptr<Machine>> machines_;
-    Move may_move_ = Move::arrived;
     struct LateWrite {
         std::size_t from = 0;
         Bytes frame;

@@ -6,6 +6,27 @@
 #include "ledger/fields.h"
 
 namespace ashlar::ledger {
+namespace {
+
+/// Returns an epoch since which the member has been in no ring that receives writes. That is true of a leaving member
+/// whose partitions have all moved, and of a joining member that is still being sent its first data. For any other
+/// member, and for a force-removed one, the result is later than all epochs.
+Epoch idle_since(const Agreed& state, NodeId node) {
+    constexpr Epoch never{~std::uint64_t{0}};
+    const port::RingMove& move = state.move;
+    if (!move.any() || std::ranges::binary_search(move.dead, node)) return never;
+    const auto is_in = [&](std::size_t layout) {
+        return (layout < move.former.size() ? move.former[layout].ring : state.ring).member(node) != nullptr;
+    };
+    Epoch last_step;
+    for (const port::RingSpan& span : move.spans) {
+        if (is_in(span.layout) || (span.stage != port::MoveStage::stable && is_in(move.next_of(span)))) return never;
+        last_step = std::max(last_step, span.term);
+    }
+    return last_step;
+}
+
+}  // namespace
 
 void note_departures(const Agreed& before, Agreed& next) {
     Departures& departures = next.departures;
@@ -13,13 +34,9 @@ void note_departures(const Agreed& before, Agreed& next) {
         departures = {{}, next.has_feed() ? next.epoch() : Epoch{}};
         return;
     }
-    constexpr Epoch unknown{~std::uint64_t{0}};
-    const Epoch last_move_end = before.move.finished_in().value_or(unknown);
     for (const Member& member : before.members()) {
         if (next.member(member.node) != nullptr) continue;
-        const bool was_idle =
-            before.ring.member(member.node) == nullptr && !std::ranges::binary_search(before.move.dead, member.node);
-        departures.list.push_back({member.node, member.datacentre, was_idle ? last_move_end : unknown, next.epoch()});
+        departures.list.push_back({member.node, member.datacentre, idle_since(before, member.node), next.epoch()});
     }
     if (departures.list.size() <= Departures::most) return;
     const auto kept = departures.list.end() - Departures::most;

@@ -97,6 +97,43 @@ TEST(FeedPosition, AMemberThatJoinedAndLeftBetweenTwoCallsCountsAsALostChangeLog
     EXPECT_FALSE(position.needs_snapshot);
 }
 
+/// Returns the metadata of epoch 9, in which node 3 is joining. Half of the ring is in the state `second_half`.
+ledger::Agreed while_joining(port::RingSpan second_half) {
+    ledger::Agreed state = with_members(9, {1, 2, 3});
+    state.move.former.push_back({with_members(1, {1, 2}).ring, {}});
+    second_half.first = Token{1} << 63;
+    state.move.spans = {{.term = Epoch{2}}, second_half};
+    return state;
+}
+
+/// Removes node 3, and returns how many logs are lost to a follower that last read all logs in the epoch `read_in`.
+std::uint32_t logs_lost(const ledger::Agreed& before, std::uint64_t read_in) {
+    Position position;
+    follow_members(position, before);
+    for (LogCursor& log : position.logs) log = {log.node, LogCursor::State::complete, 1, Epoch{read_in}};
+    follow_members(position, after(before, {1, 2}));
+    return position.lost_logs;
+}
+
+TEST(FeedPosition, ACancelledJoinLosesNoLogThatWasReadAfterTheLastStepOfTheMove) {
+    const ledger::Agreed state = while_joining({.term = Epoch{5}});
+    EXPECT_EQ(logs_lost(state, 5), 0u);
+    EXPECT_EQ(logs_lost(state, 4), 1u);
+}
+
+TEST(FeedPosition, TheLogOfAMemberThatMayStillReceiveWritesIsLostWhenItLeaves) {
+    EXPECT_EQ(logs_lost(while_joining({.stage = port::MoveStage::joint, .term = Epoch{5}}), 9), 1u);
+    EXPECT_EQ(logs_lost(while_joining({.stage = port::MoveStage::switched, .term = Epoch{5}}), 9), 1u);
+    EXPECT_EQ(logs_lost(while_joining({.layout = 1, .term = Epoch{5}}), 9), 1u);
+    EXPECT_EQ(logs_lost(with_members(9, {1, 2, 3}), 9), 1u);
+}
+
+TEST(FeedPosition, TheLogOfAForceRemovedMemberIsAlwaysLost) {
+    ledger::Agreed state = while_joining({.term = Epoch{5}});
+    state.move.dead = {NodeId{3}};
+    EXPECT_EQ(logs_lost(state, 9), 1u);
+}
+
 TEST(FeedPosition, NeedsASnapshotIfMoreMembersHaveLeftThanTheClusterRemembers) {
     ledger::Agreed state = with_members(1, {1});
     Position position;
