@@ -10,7 +10,7 @@ namespace {
 
 /// Returns an epoch since which the member has been in no ring that receives writes. That is true of a leaving member
 /// whose partitions have all moved, and of a joining member that is still being sent its first data. For any other
-/// member, and for a force-removed one, the result is later than all epochs.
+/// member, and for one that `state` already lists as force-removed, the result is later than all epochs.
 Epoch idle_since(const Agreed& state, NodeId node) {
     constexpr Epoch never{~std::uint64_t{0}};
     const port::RingMove& move = state.move;

@@ -128,7 +128,7 @@ TEST(FeedPosition, TheLogOfAMemberThatMayStillReceiveWritesIsLostWhenItLeaves) {
     EXPECT_EQ(logs_lost(with_members(9, {1, 2, 3}), 9), 1u);
 }
 
-TEST(FeedPosition, TheLogOfAForceRemovedMemberIsAlwaysLost) {
+TEST(FeedPosition, TheLogOfAMemberThatWasForceRemovedInAnEarlierEpochIsLost) {
     ledger::Agreed state = while_joining({.term = Epoch{5}});
     state.move.dead = {NodeId{3}};
     EXPECT_EQ(logs_lost(state, 9), 1u);
