@@ -71,6 +71,25 @@ TEST_P(LateRetry, ReplacesNoLaterValueAfterARestart) {
     EXPECT_EQ(value(), "later");
 }
 
+/// Only the node with the full disk recognises the retry. The replica to which it forwards the write has restarted.
+TEST_P(LateRetry, ReplacesNoLaterValueIfAFullDiskPassesItToAnotherReplica) {
+    overwrite_often();
+    port::Request put = timed(overwriting("first")), remove = timed(removal());
+    ASSERT_TRUE(succeeds(put) && succeeds(remove));
+    overwrite_often();
+    cluster_.run(seconds(1));
+    for (std::uint32_t node = 2; node <= nodes_; ++node) cluster_.at(node).restart();
+    cluster_.run(seconds(3));
+    cluster_.at(1).engine->refuse_writes = fail(Code::no_space, "the disk is full");
+    for (const bool is_marked : {true, false}) {
+        put.repeated = remove.repeated = is_marked;
+        for (const port::Request& retry : {put, remove}) {
+            nodes_ == 1 ? (void)succeeds(retry) : expect_unknown_outcome(retry);
+            EXPECT_EQ(value(), "later");
+        }
+    }
+}
+
 TEST_P(LateRetry, BringsNoRemovedKeyBack) {
     overwrite_often();
     ASSERT_TRUE(succeeds(timed(removal())));

@@ -39,7 +39,8 @@ wire::ForwardRequest to_message(const Operation& op) {
     ask.sync = op.sync;
     ask.request = op.request;
     ask.drawn = op.drawn;
-    ask.may_repeat = op.may_repeat;
+    // A retry that this node has recognised but cannot store must be judged again, as the receiver may not know it.
+    ask.may_repeat = op.may_repeat || op.retry.may_have_seen;
     ask.read = op.read_level;
     ask.write = op.write_level;
     return ask;

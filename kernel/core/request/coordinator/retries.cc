@@ -67,6 +67,7 @@ Retries::Match Retries::match_recent(const port::Turn& turn, Operation& op) {
     }
     recognised_.add();
     op.may_repeat = false;
+    op.retry.may_have_seen = true;
     op.writing.made = outcome->dot;
     if (made_here)
         op.written.assign(outcome->context);
@@ -102,6 +103,7 @@ bool Retries::match_stored(const port::Turn& turn, Operation& op, const Reading&
     }
     recognised_.add();
     op.may_repeat = false;
+    op.retry.may_have_seen = true;
     op.writing.found = op.call == port::Call::remove;
     is_only_replica(op) ? writes_.confirm(turn, op, engine_.applied()) : writes_.begin(turn, op, held);
     return true;
