@@ -154,6 +154,8 @@ void Cluster::build() {
             model_->sync_failed(agenda_.now(), swarm_.limits.sync_interval + slack(), agenda_.now() + slack());
         };
         reports.complain = [this, i](const std::string& what) { complain(kit::text("n", i, ": ", what)); };
+        // A discarded block can take writes with it that were made after the damage (decision 154).
+        reports.discarded_block = [this] { model_->disk_lost(); };
         reports.wiped = [this, i] {
             // Who has left the ring has nothing to lose.
             if (i < storm_.nodes || is_member(*posts_[i])) model_->disk_lost();

@@ -169,6 +169,7 @@ struct Reports {
     /// Whether a message that has arrived is kept from the node. None: it hears all.
     std::function<bool(const wire::Sender&, const wire::Message&)> intercepts = nullptr;
     std::function<std::uint32_t()> busy = nullptr;  ///< x 1000; none: it is the busier the more happens to it
+    std::function<void()> discarded_block = [] {};
 };
 
 class Machine final : port::Effects, Network::Socket {

@@ -32,6 +32,7 @@ public:
 
     /// Under a planted bug, `observer` is shown every write.
     void observe(std::function<void(const Write&)> observer) { observer_ = std::move(observer); }
+    void on_discard(std::function<void(const BadBlock&)> discarded) { discarded_ = std::move(discarded); }
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
         if (observer_) std::ranges::for_each(batch, observer_);
@@ -96,7 +97,11 @@ public:
     std::vector<BadBlock> rewriting() const noexcept override { return engine_.rewriting(); }
     bool may_hold(TableId table) const noexcept override { return engine_.may_hold(table); }
     std::vector<BadBlock> bad_blocks() const noexcept override { return engine_.bad_blocks(); }
-    Result<void> give_up(const BadBlock& bad) noexcept override { return engine_.give_up(bad); }
+    Result<void> give_up(const BadBlock& bad) noexcept override {
+        auto done = engine_.give_up(bad);
+        if (done && discarded_) discarded_(bad);
+        return done;
+    }
     Result<void> retire(const Retirement& retirement) noexcept override {
         watch_retirement(node_, retirement);
         ++retirements_;
@@ -154,6 +159,7 @@ private:
 
     std::string node_;
     StorageEngine& engine_;
+    std::function<void(const BadBlock&)> discarded_;
     Sequence applied_ = 0;
     std::uint64_t retirements_ = 0;
     std::set<TableId> tables_;  ///< whose tombstones are forgotten early
