@@ -238,20 +238,28 @@ TEST(Forwarding, AReplicaWithAFullDiskLetsAnotherOneCoordinate) {
 }
 
 TEST(Forwarding, AReplicaWithAFullDiskDoesNotForwardAnIncrementThatItHasApplied) {
-    TestCluster cluster(ClusterOptions{3, 3, "crdt"});
-    port::Request request = TestNode::put_request("key", increment);
-    request.request.bytes[0] = 1;
-    const Error full = fail(Code::no_space, "the disk is full");
-    for (std::uint32_t node : {2u, 3u}) cluster.at(node).engine->refuse_writes = full;
-    ASSERT_FALSE(cluster.call(1, request).ok());
-    for (std::uint32_t node : {2u, 3u}) cluster.at(node).engine->refuse_writes.reset();
-    cluster.at(1).engine->refuse_writes = full;
-    (void)cluster.call(1, request);
-    EXPECT_EQ(cluster.said("forward_request"), 0u);
-    cluster.at(1).engine->refuse_writes.reset();
-    EXPECT_TRUE(cluster.call(1, request).ok());
-    ASSERT_TRUE(cluster.call(1, TestNode::put_request("incremented once", increment)).ok());
-    EXPECT_EQ(cluster.get(1, "key", all).value(), cluster.get(1, "incremented once", all).value());
+    for (const bool restarts : {false, true}) {
+        TestCluster cluster(ClusterOptions{3, 3, "crdt"});
+        port::Request first = TestNode::put_request("key", increment), second = first;
+        first.request.bytes[0] = 1;
+        second.request.bytes[0] = 2;
+        const Error full = fail(Code::no_space, "the disk is full");
+        for (std::uint32_t node : {2u, 3u}) cluster.at(node).engine->refuse_writes = full;
+        for (const port::Request& request : {first, second}) ASSERT_FALSE(cluster.call(1, request).ok());
+        if (restarts) {
+            cluster.at(1).restart();
+            cluster.run(seconds(3));
+        }
+        for (std::uint32_t node : {2u, 3u}) cluster.at(node).engine->refuse_writes.reset();
+        cluster.at(1).engine->refuse_writes = full;
+        const Answer retry = cluster.call(1, first);
+        ASSERT_FALSE(retry.ok()) << restarts;
+        EXPECT_EQ(retry.failure->error.code, Code::no_space);
+        EXPECT_TRUE(retry.failure->may_have_landed);
+        cluster.at(1).engine->refuse_writes.reset();
+        EXPECT_TRUE(cluster.call(1, first).ok());
+        EXPECT_EQ(cluster.get(1, "key", all).value(), "2");
+    }
 }
 
 TEST(Forwarding, TheWriteSucceedsEvenIfTheCoordinatorRespondsAfterItWasReportedAsSilent) {

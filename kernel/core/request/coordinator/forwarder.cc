@@ -79,7 +79,13 @@ bool Forwarder::forward_unkept(const port::Turn& turn, Operation& op, Code why) 
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (came_from_peer(op) || op.writing.applied || table == nullptr || !may_be_done_elsewhere(why)) return false;
     // A replica that has not received the first attempt of a CRDT operation would apply it a second time.
-    if (op.retry.may_have_seen && is_operation(*table, op)) return false;
+    if (op.retry.may_have_seen && is_operation(*table, op)) {
+        // The client is told of the first attempt. This one has sent nothing, so it needs neither responses nor hints.
+        op.writing.applied = true;
+        op.asks.clear();
+        op.entry.clear();
+        return false;
+    }
     const Walk& walk = table->placement->walk(op.token);
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
     std::erase_if(op.candidates, [&](const tables::Target& target) {

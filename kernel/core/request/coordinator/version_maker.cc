@@ -283,8 +283,10 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
     auto entry = resolver.update(stored, change, recording_of(turn, op, *table, held));
     if (!entry) return refuse(entry.error());
     // The resolver leaves the entry as it is if it recognises the retry of a CRDT operation.
-    if (op.may_repeat && kit::without_records(*entry) != kit::without_records(stored))
-        if (retries_.holds_back(turn, op, found, stored)) return;
+    if (op.request.given() && kit::without_records(*entry) == kit::without_records(stored))
+        op.retry.may_have_seen = true;
+    else if (op.may_repeat && retries_.holds_back(turn, op, found, stored))
+        return;
     // Concurrent writes of merged values would soon exceed the size that can be sent between nodes.
     if (found != nullptr && op.value.size() > context_.limits.entry_bytes)
         if (auto why = admit_size(*found, entry->size())) return refuse(*why);
