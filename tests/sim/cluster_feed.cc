@@ -85,7 +85,9 @@ void Cluster::make_feed_clients() {
     };
     context.may_have_lost_a_log = [this] {
         const bool has_one_replica = storm_.by_site.empty() && storm_.replicas == 1;
-        return feed_faults_.cut_logs >= 2 || (has_one_replica && has_joined_and_left());
+        const bool has_local_quorum_of_one = std::ranges::count(storm_.by_site, 1u) != 0;
+        const std::size_t harmless = has_local_quorum_of_one ? 0 : 1;
+        return feed_faults_.cut_logs > harmless || (has_one_replica && has_joined_and_left());
     };
     feed_ = std::make_unique<FeedClients>(*town_, std::move(context), std::move(setup), random.next());
 }
