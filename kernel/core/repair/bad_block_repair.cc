@@ -88,23 +88,24 @@ void BadBlockRepair::heal(const port::Turn& turn, std::vector<Damage> wanted) {
     for (const auto& [table, ranges] : tokens)
         gaps.push_back({table == TableId{} ? std::vector<TableId>() : std::vector{table}, ranges});
     auto discard = [this, wanted = std::move(wanted), marked_before = missing_.times_marked()](
-                       const port::Turn&, const Result<void>& outcome) {
+                       const port::Turn& later, const Result<void>& outcome) {
         opening_ = false;
         if (!outcome) return log_.write(LogLevel::error, "cannot repair damaged blocks yet: " + outcome.error().detail);
         kit::invariant(missing_.times_marked() != marked_before,
                        "a damaged block is discarded only after its tokens are durably marked as missing");
         // Check each block again, because a hint may have been stored while its tokens were being marked as missing.
         for (const Damage& damage : wanted)
-            if (why_left(damage).empty()) give_up(damage);
+            if (why_left(damage).empty()) give_up(later, damage);
     };
     missing_.forget(turn, gaps, std::move(discard));
 }
 
-void BadBlockRepair::give_up(const Damage& damage) {
+void BadBlockRepair::give_up(const port::Turn& turn, const Damage& damage) {
     const BadBlock& block = damage.block;
     auto done = engine_.give_up(block);
-    // If the engine is overloaded, the block stays listed as damaged, and a later call tries again.
-    if (!done && done.error().code == Code::overloaded) return;
+    // If the engine is overloaded, the block stays listed as damaged, and a later call tries again. The discard may be
+    // waiting for a dirty mark to become durable (WriteTrackingEngine), and an idle node has no other reason to sync.
+    if (!done && done.error().code == Code::overloaded) return commits_.note(turn, Sync::interval);
     if (!done && done.error().code != Code::not_found) {
         refused_.insert(damage.name());
         return log_.write(LogLevel::error, kit::text("cannot discard a damaged block", of_table(damage.table), ": ",

@@ -17,6 +17,7 @@
 #include "ashlar/host.h"
 #include "ashlar/storage_engine.h"
 #include "tables/catalogue.h"
+#include "tables/group_commit.h"
 #include "tables/missed_writes.h"
 #include "tables/missing_ranges.h"
 
@@ -24,9 +25,10 @@ namespace ashlar::repair {
 
 class BadBlockRepair {
 public:
-    BadBlockRepair(StorageEngine& engine, tables::MissingRanges& missing, tables::Catalogue& catalogue,
-                   tables::MissedWrites& hints, Log& log, Meter& meter)
+    BadBlockRepair(StorageEngine& engine, tables::GroupCommit& commits, tables::MissingRanges& missing,
+                   tables::Catalogue& catalogue, tables::MissedWrites& hints, Log& log, Meter& meter)
         : engine_(engine),
+          commits_(commits),
           missing_(missing),
           catalogue_(catalogue),
           hints_(hints),
@@ -63,9 +65,10 @@ private:
     std::string why_left(const Damage& damage) const;
     bool waits_for_hints(const Damage& damage) const;
     void heal(const port::Turn& turn, std::vector<Damage> wanted);
-    void give_up(const Damage& damage);
+    void give_up(const port::Turn& turn, const Damage& damage);
 
     StorageEngine& engine_;
+    tables::GroupCommit& commits_;
     tables::MissingRanges& missing_;
     tables::Catalogue& catalogue_;
     tables::MissedWrites& hints_;
