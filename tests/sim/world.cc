@@ -86,6 +86,8 @@ void World::machine_crashed(Loss loss) {
 
 void World::restart_soon() {
     agenda_.in(milliseconds(static_cast<std::int64_t>(1 + random_.below(1000))), [this] {
+        // A stop that loses writes also counts as a crash, so it schedules two restarts.
+        if (machine_->up()) return;
         machine_->start();
         // On a full disk a node may refuse to start; its operator makes room.
         if (!machine_->up()) return restart_soon();
