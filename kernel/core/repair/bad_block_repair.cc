@@ -28,7 +28,7 @@ void BadBlockRepair::pump(const port::Turn& turn) {
         const Name name = damage.name();
         const std::string why = refused_.contains(name) ? "the storage engine refused to discard it" : why_left(damage);
         if (why.empty()) {
-            wanted.push_back(std::move(damage));
+            if (!waits_for_disk(damage)) wanted.push_back(std::move(damage));
             continue;
         }
         problem_ = kit::text("a damaged block", of_table(damage.table), " in ", damage.block.file, " at offset ",
@@ -78,6 +78,14 @@ bool BadBlockRepair::waits_for_hints(const Damage& damage) const {
            catalogue_.owned_alone(damage.table, damage.block.tokens, engine_).empty();
 }
 
+/// Every attempt uses up a writer ID, so a postponed block is tried again only while the disk accepts and syncs writes.
+bool BadBlockRepair::waits_for_disk(const Damage& damage) const {
+    if (!postponed_.contains(damage.name())) return false;
+    EngineHealth health;
+    engine_.health(health);
+    return syncs_awaited_ != 0 || health.is_disk_full || health.is_stopped;
+}
+
 void BadBlockRepair::heal(const port::Turn& turn, std::vector<Damage> wanted) {
     opening_ = true;
     heal_at_ = turn.now.steady + heal_pause;
@@ -88,24 +96,23 @@ void BadBlockRepair::heal(const port::Turn& turn, std::vector<Damage> wanted) {
     for (const auto& [table, ranges] : tokens)
         gaps.push_back({table == TableId{} ? std::vector<TableId>() : std::vector{table}, ranges});
     auto discard = [this, wanted = std::move(wanted), marked_before = missing_.times_marked()](
-                       const port::Turn& later, const Result<void>& outcome) {
+                       const port::Turn&, const Result<void>& outcome) {
         opening_ = false;
         if (!outcome) return log_.write(LogLevel::error, "cannot repair damaged blocks yet: " + outcome.error().detail);
         kit::invariant(missing_.times_marked() != marked_before,
                        "a damaged block is discarded only after its tokens are durably marked as missing");
         // Check each block again, because a hint may have been stored while its tokens were being marked as missing.
         for (const Damage& damage : wanted)
-            if (why_left(damage).empty()) give_up(later, damage);
+            if (why_left(damage).empty()) give_up(damage);
     };
     missing_.forget(turn, gaps, std::move(discard));
 }
 
-void BadBlockRepair::give_up(const port::Turn& turn, const Damage& damage) {
+void BadBlockRepair::give_up(const Damage& damage) {
     const BadBlock& block = damage.block;
     auto done = engine_.give_up(block);
-    // If the engine is overloaded, the block stays listed as damaged, and a later call tries again. The discard may be
-    // waiting for a dirty mark to become durable (WriteTrackingEngine), and an idle node has no other reason to sync.
-    if (!done && done.error().code == Code::overloaded) return commits_.note(turn, Sync::interval);
+    if (!done && done.error().code == Code::overloaded) return postpone(damage);
+    postponed_.erase(damage.name());
     if (!done && done.error().code != Code::not_found) {
         refused_.insert(damage.name());
         return log_.write(LogLevel::error, kit::text("cannot discard a damaged block", of_table(damage.table), ": ",
@@ -119,6 +126,14 @@ void BadBlockRepair::give_up(const port::Turn& turn, const Damage& damage) {
                          "): discarded the block", of_table(damage.table),
                          ". This node will not serve the affected data until it has been fetched from the other "
                          "replicas"));
+}
+
+/// The block stays listed as damaged, so pump() tries again. The discard may be waiting for a dirty mark to become
+/// durable (WriteTrackingEngine), and an idle node has no other reason to sync.
+void BadBlockRepair::postpone(const Damage& damage) {
+    postponed_.insert(damage.name());
+    ++syncs_awaited_;
+    commits_.after_all([this](const port::Turn&) { --syncs_awaited_; });
 }
 
 }  // namespace ashlar::repair

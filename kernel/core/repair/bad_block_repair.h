@@ -64,8 +64,10 @@ private:
     std::vector<Damage> damaged() const;
     std::string why_left(const Damage& damage) const;
     bool waits_for_hints(const Damage& damage) const;
+    bool waits_for_disk(const Damage& damage) const;
     void heal(const port::Turn& turn, std::vector<Damage> wanted);
-    void give_up(const port::Turn& turn, const Damage& damage);
+    void give_up(const Damage& damage);
+    void postpone(const Damage& damage);
 
     StorageEngine& engine_;
     tables::GroupCommit& commits_;
@@ -77,6 +79,9 @@ private:
     std::set<Name> discarded_;
     std::set<Name> refused_;  ///< The blocks that the engine has refused to discard.
     std::set<Name> said_;     ///< The unrepairable blocks that have been logged.
+    /// The blocks that the engine was not yet ready to discard.
+    std::set<Name> postponed_;
+    std::size_t syncs_awaited_ = 0;
     std::string problem_;
     bool needs_new_disk_ = false;
     Instant look_at_{0};

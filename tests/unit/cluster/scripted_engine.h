@@ -81,7 +81,9 @@ public:
     std::optional<TableId> unused;  ///< a table without entries
     bool may_hold(TableId table) const noexcept override { return table != unused; }
     std::vector<BadBlock> bad_blocks() const noexcept override { return bad; }
+    std::optional<Error> refuse_discards;
     Result<void> give_up(const BadBlock& block) noexcept override {
+        if (refuse_discards) return *refuse_discards;
         bad.clear();
         unreadable.reset();
         rotten_hints = 0;
@@ -101,6 +103,11 @@ public:
         stats.synced = synced_;
         stats.writable = !refuse_writes;
         return stats;
+    }
+    std::optional<EngineHealth> reported_health;
+    void health(EngineHealth& out) const noexcept override {
+        StorageEngine::health(out);
+        if (reported_health) out = *reported_health;
     }
 
 private:

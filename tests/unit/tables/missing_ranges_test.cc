@@ -350,6 +350,31 @@ TEST(Healing, ABadBlockLeavesNoMissingRangesThatOnlyOtherNodesReplicate) {
     EXPECT_TRUE(ill.ledger->state().gaps.empty());
 }
 
+TEST(Healing, APostponedDiscardUsesNoMoreWriterIdsUntilTheDiskRecovers) {
+    enum class Fault { full, stopped, failing_sync };
+    for (const Fault fault : {Fault::full, Fault::stopped, Fault::failing_sync}) {
+        SCOPED_TRACE(static_cast<int>(fault));
+        TestCluster cluster(3);
+        TestNode& ill = cluster.at(2);
+        EngineHealth& health = ill.engine->reported_health.emplace();
+        health.is_disk_full = fault == Fault::full;
+        health.is_stopped = fault == Fault::stopped;
+        if (fault == Fault::failing_sync) ill.engine->fail_sync = Error{Code::no_space, "the disk is full"};
+        ASSERT_TRUE(cluster.put(1, "key", "value").ok());
+        ill.engine->refuse_discards = Error{Code::overloaded, "not yet"};
+        ill.engine->bad = {BadBlock{"file", 7, TokenRange{1, ~Token{0}}, "flipped"}};
+        const auto incarnation = ill.ledger->state().incarnation;
+        cluster.run(seconds(60));
+        EXPECT_EQ(ill.ledger->state().incarnation, incarnation + 1);
+
+        health = {};
+        ill.engine->fail_sync.reset();
+        ill.engine->refuse_discards.reset();
+        cluster.run(seconds(15));
+        EXPECT_EQ(ill.engine->given_up.size(), 1u);
+    }
+}
+
 TEST(Healing, ABadBlockIsKeptIfItsDataHasNoOtherCopy) {
     TestCluster alone(1, 1), single(3, 1), hints(3);
     for (TestCluster* cluster : {&alone, &single, &hints}) {
