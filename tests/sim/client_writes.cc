@@ -127,7 +127,7 @@ bool Client::is_hasty(const Effort& effort) const {
 
 void Client::attempt(std::shared_ptr<Effort> effort) {
     const std::uint32_t turn = effort->tries++;
-    town_.model.tried(effort->number);
+    town_.model.tried(effort->number, town_.wall_high(Instant{0}, town_.agenda.now()));
     effort->order.repeated = effort->doubtful && kit::is_marked_as_timed(effort->order.request);
     const auto answered = [this, effort](const OwnedAnswer& answer) { settle(effort, answer); };
     if (is_hasty(*effort))
@@ -254,7 +254,7 @@ void Client::attempt_all(const std::shared_ptr<Bundle>& bundle) {
     bundle->order.repeated = bundle->tries++ > 0 && kit::is_marked_as_timed(bundle->order.request);
     bundle->order.items.clear();
     for (const Effort& effort : bundle->efforts) {
-        town_.model.tried(effort.number);
+        town_.model.tried(effort.number, town_.wall_high(Instant{0}, town_.agenda.now()));
         bundle->order.items.push_back(effort.order.item);
     }
     send(bundle->spot, bundle->order, [this, bundle](const OwnedAnswer& answer) { settle_all(bundle, answer); });

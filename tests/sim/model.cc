@@ -9,7 +9,7 @@ namespace ashlar::sim {
 namespace {
 
 /// Of the writes that an entry remembers (tables/request_records.h), so many are left to those sent before.
-constexpr std::uint64_t remembered_tries = 24;
+constexpr std::ptrdiff_t remembered_tries = 24;
 /// No run has a shorter limits.tombstone_grace, and no try waits longer for its answer.
 constexpr Duration tries_last = seconds(10);
 
@@ -40,7 +40,6 @@ WriteNumber Model::begin(WriteRecord write) {
     WriteNumber number = writes_.size();
     for (WriteNumber seen : write.sees) writes_[seen].seen_by.push_back(number);
     if (write.sees_all || merges_) covering_[write.place].push_back(number);
-    write.tries_before = tries_[write.place];
     writes_.push_back(std::move(write));
     return number;
 }
@@ -49,6 +48,7 @@ void Model::end(WriteNumber number, Outcome outcome, Instant now, WallTime wall_
     WriteRecord& write = writes_[number];
     write.outcome = outcome;
     write.ended = now;
+    write.dated_from = wall_low;
     if (write.sync != Sync::always && now <= in_doubt_until_) write.may_be_lost = true;
     if (write.ttl.us != 0) {
         write.expires_from = wall_low + write.ttl;
@@ -62,8 +62,11 @@ void Model::end(WriteNumber number, Outcome outcome, Instant now, WallTime wall_
 
 /// Whether the nodes still know it by its request id, if they meet two versions of it.
 bool Model::is_remembered(const WriteRecord& write) const {
-    return several_ && !merges_ && write.recorded && write.ended - write.invoked < tries_last &&
-           tries_.at(write.place) - write.tries_before <= remembered_tries;
+    if (!several_ || merges_ || !write.recorded || write.ended - write.invoked >= tries_last) return false;
+    // Merged entries keep the records with the latest times. An earlier write can therefore displace this one's record,
+    // if a faster clock has dated it on the other side of a network partition.
+    const std::vector<WallTime>& tries = tries_.at(write.place);
+    return tries.end() - std::ranges::lower_bound(tries, write.dated_from) <= remembered_tries;
 }
 
 bool Model::surely_replaced(const WriteRecord& old, const Shown& shown) const {

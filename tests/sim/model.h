@@ -64,7 +64,7 @@ struct WriteRecord {
     Instant ended;
     bool may_be_lost = false;        ///< a crash came before it had to be durable
     bool try_may_be_lost = false;    ///< the same of a try that was not acknowledged, and that somebody read
-    std::uint64_t tries_before = 0;  ///< of all writes to its place
+    WallTime dated_from{0};          ///< No clock gave it, or its request record, an earlier time.
     bool explained = false;          ///< something may have replaced it for good
     WallTime expires_from{0};        ///< with a TTL: not before, surely after
     WallTime expires_until{0};
@@ -119,7 +119,8 @@ public:
     }
     void gave(WriteNumber number, View context) { writes_[number].context = context; }
     void retried(WriteNumber number) { writes_[number].retried = true; }
-    void tried(WriteNumber number) { ++tries_[writes_[number].place]; }
+    /// Notes an attempt of a write. `latest` is the latest time that any clock has shown so far.
+    void tried(WriteNumber number, WallTime latest) { tries_[writes_[number].place].push_back(latest); }
     void unrecorded(WriteNumber number) { writes_[number].recorded = false; }
     /// A touch is under way; when it has ended, no expiry that it has written is later than `until`.
     void begin_touch(const std::string& place) { ++touches_[place].open; }
@@ -153,7 +154,7 @@ private:
     std::vector<WriteRecord> writes_{1};                        ///< number 0 is nobody
     std::map<std::string, std::vector<WriteNumber>> expected_;  ///< by place: values that must be there
     std::map<std::string, std::vector<WriteNumber>> covering_;  ///< by place: writes that see all, or (merging) any
-    std::map<std::string, std::uint64_t> tries_;                ///< by place: how often a write was sent
+    std::map<std::string, std::vector<WallTime>> tries_;        ///< by place: the times given to tried(), in order
     std::map<std::string, Touches> touches_;                    ///< by place
     bool converged_ = false;
     Instant in_doubt_until_{-1};
