@@ -188,6 +188,9 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
         if (auto* order = std::get_if<wire::ForwardRequest>(&message);
             order && recipe_.sabotage == Sabotage::make_twice)
             order->again = false;
+        if (auto* order = std::get_if<wire::ForwardRequest>(&message);
+            order && recipe_.sabotage == Sabotage::forget_forwarded)
+            order->may_be_handled = false;
         survey_audit_.heard(reader->sender().node, message, node_->ring());
         bend_gossip(message);
         bend(message);

@@ -62,6 +62,22 @@ void an_overwrite_is_retried_after_its_id_was_forgotten(ReplicaStage& stage) {
     stage.expect(stage.holds(0, "milk"), "a retry replaces a later write");
 }
 
+/// The driver is not a replica, so it forwards both attempts. The coordinator of the first one dies in between.
+void a_forwarded_crdt_operation_is_retried_at_another_coordinator(ReplicaStage& stage) {
+    constexpr std::size_t driver = 3;
+    const Bytes head("\315crdt\1\1\0", 8);
+    SeededRandom random(1);
+    OwnedOrder add = stage.order(Call::put, Level::quorum, head + "\2\3tea");
+    add.request = timed_request_id(stage.at(driver).wall(), random);
+    stage.require(driver, add);
+    for (const char* step : {"\3\3tea", "\2\4milk"}) stage.require(1, stage.order(Call::put, Level::all, head + step));
+    stage.at(0).crash(Loss::nothing);
+    stage.wait(found_down);
+    add.repeated = true;
+    stage.ask(driver, add);
+    stage.expect_values(1, Level::quorum, {R"(["milk"])"});
+}
+
 void engines_compact_while_a_replica_lacks_a_tombstone(ReplicaStage& stage) {
     let_a_replica_miss_a_remove(stage);
     let_engines_compact(stage);
@@ -261,6 +277,7 @@ constexpr ReplicaPlay replica_plays[] = {
     REPLICA_PLAY(drop_tombstones, a_key_is_removed),
     REPLICA_PLAY(forget_requests, a_write_is_retried_through_another_replica),
     REPLICA_PLAY(take_retry_for_new, an_overwrite_is_retried_after_its_id_was_forgotten),
+    REPLICA_PLAY(forget_forwarded, a_forwarded_crdt_operation_is_retried_at_another_coordinator, {.resolver = "crdt"}),
     REPLICA_PLAY(forget_tombstones_early, engines_compact_while_a_replica_lacks_a_tombstone),
     REPLICA_PLAY(forget_past_sums, the_actors_of_a_counter_are_retired, {.resolver = "crdt", .context_actors = 1}),
     REPLICA_PLAY(forget_hint_early, a_hint_is_lost_on_its_way),

@@ -136,6 +136,7 @@ enum class Sabotage : std::uint8_t {
     ignore_watermarks = 170,  ///< a node starts although one of its folders is older than the other
     // Of retries.
     take_retry_for_new = 190,  ///< a retry that a node does not recognise is applied as a new write
+    forget_forwarded,          ///< a node does not say that it has forwarded a CRDT operation before
 };
 
 /// What keys look like: it matters where their order decides who owns them.

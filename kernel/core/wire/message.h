@@ -130,6 +130,8 @@ struct ForwardRequest {
     WallTime expires{0};      ///< If set, the exact expiry time, which overrides `ttl`.
     WallTime written{0};      ///< If set, the original write time of a restored value.
     bool may_repeat = false;  ///< Since protocol 18: the client may have sent this write before.
+    /// Since protocol 18: the sender has handled an earlier attempt of this CRDT operation, or cannot rule that out.
+    bool may_be_handled = false;
 };
 struct OrderValue {
     View value;

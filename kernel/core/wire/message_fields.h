@@ -144,6 +144,7 @@ void fields(Io& io, M& m, const ForwardRequest*) {
     io.moment(m.expires);
     io.moment(m.written);
     io.speaks(protocol_of_reasons) ? io.flag(m.may_repeat) : io.lacks(m.may_repeat);
+    io.speaks(protocol_of_reasons) ? io.flag(m.may_be_handled) : io.lacks(m.may_be_handled);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const ForwardResponse*) {

@@ -39,6 +39,11 @@ public:
         if (applied) applied_ = *applied;
         return applied;
     }
+    std::uint32_t updates = 0;  ///< The writes that an engine may store without merging them with its entry.
+    Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override {
+        ++updates;
+        return StorageEngine::apply_update(write, seen);
+    }
     std::unique_ptr<Work> sync(SyncDepth depth) noexcept override {
         depths.push_back(depth);
         if (synced_ == applied_) return nullptr;

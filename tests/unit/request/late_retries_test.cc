@@ -188,11 +188,22 @@ TEST_P(LateRetryInFiveNodes, IsNotAssumedJustBecauseMostReplicasAreDown) {
     for (const char* next : {"one", "two", "three"}) EXPECT_TRUE(succeeds(timed(overwriting(next))));
 }
 
-class LateCrdtRetry : public LateRetry {};
+class LateCrdtRetry : public LateRetry {
+protected:
+    const Bytes head{"\315crdt\1\1\0", 8}, add = head + "\2\1a", other = head + "\2\1b", remove = head + "\3\1a";
+
+    /// Adds an element through the node `via`, removes it again through node 3, and returns the first request.
+    port::Request add_and_remove(std::uint32_t via) {
+        const port::Request first = timed(TestNode::put_request("key", add));
+        EXPECT_TRUE(succeeds(first, via));
+        EXPECT_EQ(cluster_.said("forward_start"), 1u);
+        for (const Bytes& next : {remove, other}) EXPECT_TRUE(succeeds(timed(TestNode::put_request("key", next)), 3));
+        return first;
+    }
+};
 INSTANTIATE_TEST_SUITE_P(Tables, LateCrdtRetry, testing::Values(std::pair{3u, "crdt"}));
 
 TEST_P(LateCrdtRetry, DoesNotAddARemovedElementAgain) {
-    const Bytes head("\315crdt\1\1\0", 8), add = head + "\2\1a", other = head + "\2\1b", remove = head + "\3\1a";
     const port::Request first = timed(TestNode::put_request("key", add));
     ASSERT_TRUE(succeeds(first));
     restart_all();
@@ -203,6 +214,94 @@ TEST_P(LateCrdtRetry, DoesNotAddARemovedElementAgain) {
     const std::string before = value();
     (void)cluster_.call(1, first);
     EXPECT_EQ(value(), before);
+}
+
+TEST_P(LateCrdtRetry, IsNotAppliedByANodeThatForwardedTheFirstAttemptWhileItsDiskWasFull) {
+    cluster_.at(1).engine->refuse_writes = fail(Code::no_space, "the disk is full");
+    const port::Request first = add_and_remove(1);
+    cluster_.at(1).engine->refuse_writes.reset();
+    EXPECT_EQ(value(), R"(["b"])");
+    cluster_.run(seconds(5));
+    expect_unknown_outcome(first);
+    EXPECT_EQ(value(), R"(["b"])");
+}
+
+TEST_P(LateCrdtRetry, IsNotAppliedByANodeThatForwardedTheFirstAttemptAndHasMissedTheLaterWrites) {
+    cluster_.at(1).engine->refuse_writes = fail(Code::no_space, "the disk is full");
+    const port::Request first = add_and_remove(1);
+    cluster_.at(1).engine->refuse_writes.reset();
+    expect_unknown_outcome(first);
+    EXPECT_EQ(value(), R"(["b"])");
+}
+
+TEST_P(LateCrdtRetry, IsRecognisedByANodeThatForwardedTheFirstAttemptAndHasNotReceivedIt) {
+    const Bytes by_one = head + "\1\2";
+    const port::Request increment = timed(TestNode::put_request("key", by_one));
+    cluster_.at(1).engine->refuse_writes = fail(Code::no_space, "the disk is full");
+    ASSERT_TRUE(succeeds(increment));
+    cluster_.at(1).engine->refuse_writes.reset();
+    EXPECT_TRUE(succeeds(increment));
+    EXPECT_EQ(value(), "1");
+}
+
+/// Node 1 looks up its own entry, but its part of the following quorum read fails.
+TEST_P(LateCrdtRetry, KeepsAWriteThatOnlyItsCoordinatorHas) {
+    cluster_.hold_back("push_hint");
+    cluster_.hold_back_comparisons();
+    TestNode& node = cluster_.at(1);
+    node.engine->refuse_writes = fail(Code::no_space, "the disk is full");
+    const port::Request first = timed(TestNode::put_request("key", add));
+    ASSERT_TRUE(succeeds(first));
+    node.engine->refuse_writes.reset();
+    cluster_.isolate(1);
+    ASSERT_TRUE(cluster_.put(1, "key", other, Consistency{Level::one}).ok());
+    cluster_.isolate(1, false);
+
+    node.engine->needs_disk = true;
+    node.engine->updates = 0;
+    const port::Ticket ticket = node.send(first);
+    node.engine->fail_reads = fail(Code::io, "the read has failed");
+    cluster_.run(milliseconds(100));
+    const auto answer = node.take(ticket);
+    ASSERT_TRUE(answer);
+    EXPECT_TRUE(answer->ok()) << answer->value();
+    EXPECT_EQ(node.engine->updates, 0u) << "the entry of the other replicas must be merged with this node's own";
+    node.engine->fail_reads.reset();
+    EXPECT_EQ(value(), R"(["a","b"])");
+}
+
+/// Node 5 is not a replica of the key, and prefers node 1 as the coordinator.
+class ForwardedCrdtRetry : public LateCrdtRetry {};
+INSTANTIATE_TEST_SUITE_P(Tables, ForwardedCrdtRetry, testing::Values(std::pair{5u, "crdt"}));
+
+TEST_P(ForwardedCrdtRetry, IsRecognisedByTheSameCoordinator) {
+    EXPECT_TRUE(succeeds(add_and_remove(5), 5));
+    EXPECT_EQ(value(), R"(["b"])");
+}
+
+TEST_P(ForwardedCrdtRetry, IsNotAppliedByAnotherCoordinator) {
+    const port::Request first = add_and_remove(5);
+    cluster_.cut(5, 1);
+    expect_unknown_outcome(first, 5);
+    EXPECT_EQ(value(), R"(["b"])");
+}
+
+TEST_P(ForwardedCrdtRetry, IsNotAppliedByAnotherCoordinatorAfterTheForwardingNodeHasRestarted) {
+    const port::Request first = add_and_remove(5);
+    cluster_.run(seconds(1));
+    cluster_.at(5).restart();
+    cluster_.run(seconds(3));
+    cluster_.cut(5, 1);
+    expect_unknown_outcome(first, 5);
+    EXPECT_EQ(value(), R"(["b"])");
+}
+
+TEST_P(ForwardedCrdtRetry, IsNotAssumedForANewOperationOnABusyKey) {
+    const port::Request late = timed(TestNode::put_request("key", add));
+    add_and_remove(5);
+    cluster_.cut(5, 1);
+    EXPECT_TRUE(succeeds(late, 5));
+    EXPECT_EQ(value(), R"(["a","b"])");
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "kit/request_id.h"
 #include "kit/text.h"
 #include "request/coordinator/mirror_rules.h"
+#include "request/coordinator/retries.h"
 
 namespace ashlar::request {
 namespace {
@@ -290,6 +291,8 @@ port::Objection admit_item(const AdmissionContext& gate, const port::Turn& turn,
         if (!given) return about_context(given.error());
         op.may_repeat = op.request.given() &&
                         (request.repeated || (request.omits_repeated && kit::creation_time(op.request, turn.now.wall)));
+        op.may_be_handled = op.may_repeat && is_operation(table, op) &&
+                            gate.requests.may_have_handled(name_of(op), creation_of_request(op, turn.now));
         op.serial.repeated = request.repeated;
         op.serial.increment = request.increment;
         op.serial.increment.adds_ttl = request.increment.adds_ttl && item.has_ttl && item.ttl.us != 0;

@@ -41,6 +41,7 @@ wire::ForwardRequest to_message(const Operation& op) {
     ask.drawn = op.drawn;
     // A retry that this node has recognised but cannot store must be judged again, as the receiver may not know it.
     ask.may_repeat = op.may_repeat || op.retry.may_have_seen;
+    ask.may_be_handled = op.may_be_handled;
     ask.read = op.read_level;
     ask.write = op.write_level;
     return ask;
@@ -64,6 +65,7 @@ void from_message(const wire::ForwardRequest& ask, Operation& op) {
     op.request = ask.request;
     op.drawn = ask.drawn;
     op.may_repeat = ask.may_repeat;
+    op.may_be_handled = ask.may_be_handled;
     op.read_level = ask.read;
     op.write_level = ask.write;
     op.forwarding.only_finishes = ask.again;

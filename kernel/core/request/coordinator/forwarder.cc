@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "request/coordinator/forward_messages.h"
+#include "request/coordinator/quorum_write.h"
 #include "request/coordinator/request_errors.h"
 
 namespace ashlar::request {
@@ -141,7 +142,7 @@ bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
 }
 
 /// Makes `node` the write's only coordinator. Other replicas may then only replicate a copy that they have received.
-void Forwarder::choose(Operation& op, NodeId node) {
+void Forwarder::choose(const port::Turn& turn, Operation& op, NodeId node) {
     coordinator_of(op) = node;
     op.writing.applied = true;
     op.candidates.clear();
@@ -149,6 +150,8 @@ void Forwarder::choose(Operation& op, NodeId node) {
         if (ask.target.node != node) ask.state = ReplicaRequest::State::no;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr || !op.request.given()) return;
+    // Only the coordinator of a CRDT operation remembers its ID, and a retry may get another coordinator.
+    if (is_operation(*table, op)) context_.requests.forwarded.add(name_of(op), {}, turn.now.steady);
     const Walk& walk = table->placement->walk(op.token);
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
     std::erase_if(op.candidates, [&](const tables::Target& target) {
@@ -177,7 +180,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     if (ops_.send(turn, from, wire::ForwardStart{ready.ref, ready.there})) {
         ask->sent = turn.now.steady;
         ask->is_covered = false;
-        choose(*op, from);
+        choose(turn, *op, from);
         return ops_.park(id);
     }
     lost(turn, *op, from);

@@ -67,7 +67,7 @@ private:
     bool begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     void draw_request_id(const tables::ServedTable& table, Operation& op);
     bool ask_next(const port::Turn& turn, Operation& op);
-    void choose(Operation& op, NodeId node);
+    void choose(const port::Turn& turn, Operation& op, NodeId node);
     void unchoose(Operation& op);
 
     // Defined in forwarded_writes.cc.

@@ -136,6 +136,8 @@ struct WriteOptions {
     bool drawn = false;       ///< The client gave no request ID, and a node generated one to forward the write.
     bool doubted = false;     ///< The context names versions unknown to this node, so a read must confirm them.
     bool may_repeat = false;  ///< The client may have sent this write before, and Retries has yet to judge that.
+    /// The node that the client called has handled an earlier attempt of this CRDT operation, or cannot rule that out.
+    bool may_be_handled = false;
 };
 
 /// The state of each stage of an operation. It is not a union, because later stages use the results of earlier ones.

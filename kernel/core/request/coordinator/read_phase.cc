@@ -23,6 +23,8 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     op.enter(Stage::reading);
+    // The entry that this read merges may lack this node's own, so an earlier lookup does not allow replacing that.
+    op.lookup.seen_at = 0;
     if (ops_.reads_both_rings(op)) {
         if (auto chosen = ops_.choose_readers_of_both_rings(op, *table); !chosen)
             return lifecycle_.refuse(turn, op.id, chosen.error());

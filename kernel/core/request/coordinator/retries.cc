@@ -39,6 +39,10 @@ Duration age_of_request(const Operation& op, WallTime now) {
     return Duration{std::max<std::int64_t>(now.us - kit::creation_time(op.request, now).value_or(WallTime{0}).us, 0)};
 }
 
+Instant creation_of_request(const Operation& op, const Now& now) {
+    return Instant{now.steady.us - age_of_request(op, now.wall).us};
+}
+
 Retries::Retries(const AdmissionContext& context, RequestLifecycle& lifecycle, const StorageEngine& engine,
                  WritePhase& writes, Meter& meter)
     : context_(context),
@@ -138,11 +142,11 @@ void Retries::finish_forwarded(const port::Turn& turn, Operation& op, View held)
 
 bool Retries::refuse_if_in_doubt(const port::Turn& turn, Operation& op, const Reading* reading, View entry) {
     op.may_repeat = false;
-    const Duration age = age_of_request(op, turn.now.wall);
-    const bool is_new =
-        !op.retry.may_have_seen && !context_.requests.may_have_seen(name_of(op), Instant{turn.now.steady.us - age.us});
+    const bool is_new = !op.retry.may_have_seen && !op.may_be_handled &&
+                        !context_.requests.may_have_seen(name_of(op), creation_of_request(op, turn.now));
     if (is_new || !could_undo_later_write(turn.now.wall, op, reading, entry)) return false;
     in_doubt_.add();
+    const Duration age = age_of_request(op, turn.now.wall);
     const std::string created = kit::creation_time(op.request, turn.now.wall)
                                     ? kit::text("was created ", age.us / 1000, " ms ago by this node's clock")
                                     : "does not begin with a timestamp";
@@ -156,9 +160,12 @@ bool Retries::refuse_if_in_doubt(const port::Turn& turn, Operation& op, const Re
 }
 
 bool Retries::holds_back(const port::Turn& turn, Operation& op, const Reading* reading, View entry) {
-    // A CRDT operation is retried only at its coordinator, so the other replicas need not be asked.
-    if (is_operation(context_.catalogue.at(op.table), op)) return refuse_if_in_doubt(turn, op, reading, entry);
-    if (!could_undo_later_write(turn.now.wall, op, reading, entry)) return false;
+    // Clients retry a CRDT operation at the same node, so the other replicas are asked only if that node may have
+    // handled it before. This replica may then have missed both the first attempt and the later writes.
+    if (!op.may_be_handled) {
+        if (is_operation(context_.catalogue.at(op.table), op)) return refuse_if_in_doubt(turn, op, reading, entry);
+        if (!could_undo_later_write(turn.now.wall, op, reading, entry)) return false;
+    }
     op.retry.needs_read = true;
     lifecycle_.proceed(turn, op.id);
     return true;

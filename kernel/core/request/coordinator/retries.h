@@ -15,6 +15,8 @@ namespace ashlar::request {
 
 /// Returns the time since the write's request ID was created. An ID without a time counts as older than everything.
 Duration age_of_request(const Operation& op, WallTime now);
+/// Returns the moment of that creation on the steady clock.
+Instant creation_of_request(const Operation& op, const Now& now);
 
 class Retries {
 public:

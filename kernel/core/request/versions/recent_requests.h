@@ -75,16 +75,22 @@ private:
     Instant knows_from_{INT64_MIN};
 };
 
-/// The writes that this node has stored. Each part has its own limit.
+/// The writes that this node has stored or forwarded. Each part has its own limit.
 class RequestMemory {
 public:
     RecentRequests coordinated;
     RecentRequests replicated;  ///< The writes that other nodes coordinated.
+    /// The CRDT operations that this node told another node to coordinate. Their outcomes are left empty.
+    RecentRequests forwarded;
 
     /// Whether this node has stored the write, or cannot rule that out. Its request ID was created at `created`.
     bool may_have_seen(const RecentRequests::Name& name, Instant created) const {
         return !coordinated.knows_all_since(created) || !replicated.knows_all_since(created) ||
                coordinated.find(name) != nullptr || replicated.find(name) != nullptr;
+    }
+    /// The same for a CRDT operation, which this node may also have forwarded.
+    bool may_have_handled(const RecentRequests::Name& name, Instant created) const {
+        return may_have_seen(name, created) || !forwarded.knows_all_since(created) || forwarded.find(name) != nullptr;
     }
     /// A node that has never stored a write has nothing to forget, so a slow clock cannot make new writes look late.
     void begin(Instant now, bool is_unused) {
