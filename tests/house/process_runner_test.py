@@ -1,4 +1,5 @@
 """Tests the runner of the process tests. Above all, a failed case fails the run even if it would pass on a second try."""
+import contextlib
 import os
 import pathlib
 import select
@@ -8,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from collections.abc import Callable
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 CASES = """
@@ -100,16 +102,39 @@ class ProcessRunner(unittest.TestCase):
         for name in ("Steady", "Steady.test_passes"):
             self.assertRegex(times, rf"\d s +[\d.]+ s CPU  cases_tea.{name}\n")
 
-    def test_terminating_the_runner_also_ends_the_programs_that_its_tests_started(self) -> None:
+    def check_termination(self, receiver_in: Callable[[int], int]) -> None:
+        """Sends SIGTERM to a runner whose class hangs. `receiver_in` maps the ID of the process to that of the receiving thread."""
         (self.folder / "cases_hanging.py").write_text(HANGING)
         os.mkfifo(self.root / "pipe")
+        temporary = self.root / "temporary"
+        temporary.mkdir()
+        environment = {**os.environ, "ASHLAR_PASSED": "no", "PIPE": str(self.root / "pipe"), "TMPDIR": str(temporary)}
         with subprocess.Popen([sys.executable, self.folder / "run.py", "--build", self.root / "build", "--jobs", "2", "Hanging", "Steady"],
-                              stderr=subprocess.DEVNULL, env={**os.environ, "ASHLAR_PASSED": "no", "PIPE": str(self.root / "pipe")}) as runner:
+                              stderr=subprocess.DEVNULL, env=environment) as runner:
             with open(self.root / "pipe", encoding="utf-8") as pipe:
                 self.assertEqual(pipe.readline(), "started\n")
-                runner.terminate()
-                self.assertTrue(select.select([pipe], [], [], 60)[0], "the class or its program still holds the pipe open")
+                os.kill(receiver_in(runner.pid), signal.SIGTERM)
+                is_closed = select.select([pipe], [], [], 60)[0]
+                if not is_closed:
+                    runner.terminate()
+                self.assertTrue(is_closed, "the class or its program still holds the pipe open")
         self.assertEqual(runner.returncode, -signal.SIGTERM)
+        self.assertEqual(list(temporary.iterdir()), [])
+
+    def test_terminating_the_runner_also_ends_the_programs_that_its_tests_started(self) -> None:
+        self.check_termination(lambda pid: pid)
+
+    def test_the_runner_ends_if_a_worker_thread_receives_the_signal(self) -> None:
+        def waiting_worker(pid: int) -> int:
+            """Returns the thread that has started the hanging class."""
+            for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
+                with contextlib.suppress(OSError):
+                    children = (thread / "children").read_text().split()
+                    if any("cases_hanging.Hanging" in pathlib.Path(f"/proc/{child}/cmdline").read_text() for child in children):
+                        return int(thread.name)
+            self.fail("no thread has started the class")
+
+        self.check_termination(waiting_worker)
 
 
 if __name__ == "__main__":
