@@ -4,8 +4,6 @@ server_test = executable('server_test', 'console/console_test.cc', 'http/http_se
   'monitoring/metrics_test.cc', 'offline/hand_over_test.cc', 'status/cluster_health_test.cc', 'systemd/service_manager_test.cc',
   host_tests_with_threads, include_directories: include_directories('../host', '../host/thrift'), dependencies: [server, cli, gtest])
 test('unit server', server_test, suite: ['unit', 'threads'], protocol: 'gtest', timeout: 300)
-test('unit tokens', executable('tokens_test', 'tokens/tokens_test.cc', dependencies: [server, test_cluster, gtest]), suite: 'unit', protocol: 'gtest')
-test('unit engine conversion', executable('engine_conversion_test', 'offline/engine_conversion_test.cc', '../../contract/engine/plain_log.cc',
-  include_directories: include_directories('../../contract/engine'),
-  dependencies: [server, all_static_plugins, plugin_cores['storage_engine/memory'], faulty_disk, gtest]),
-  suite: 'unit', protocol: 'gtest', timeout: 120)
+test('unit server logic', executable('server_logic_test', 'tokens/tokens_test.cc', 'offline/engine_conversion_test.cc',
+  '../../contract/engine/plain_log.cc', include_directories: include_directories('../../contract/engine'),
+  dependencies: [server, test_cluster, all_static_plugins, faulty_disk, gtest]), suite: 'unit', protocol: 'gtest', timeout: 120)

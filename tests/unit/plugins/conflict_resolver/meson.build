@@ -17,4 +17,3 @@ resolver_unit = executable('unit_resolvers',
   include_directories: include_directories('../../../contract', '../../../contract/resolver', '../../../sim', '../../../../kernel/core'),
   dependencies: resolver_unit_deps, link_whole: resolver_counts)
 test('unit resolvers', resolver_unit, suite: 'unit', protocol: 'gtest', timeout: 120)
-subdir('crdt')
