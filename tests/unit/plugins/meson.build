@@ -1,4 +1,4 @@
-# The other resolvers and the LSM engine have programs of their own, because their tests replace operator new.
+# The plugins' tests share this program, except for those in programs that replace operator new: unit_resolvers and unit_lsm.
 plugin_unit_deps = [gtest]
 foreach name : ['conflict_resolver/crdt', 'failure_detector/heartbeat', 'failure_detector/phi_accrual', 'failure_detector/swim',
     'partitioner/equal_partitions', 'partitioner/hash_ring', 'partitioner/ordered']
