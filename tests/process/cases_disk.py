@@ -72,15 +72,22 @@ def remove_all(path):
 
 
 def wait_at_rest(daemon):
-    """Until at least one memtable was flushed, and none is being flushed, nor any file compacted: until more is written
-    each file of its engine stays as it is, and counts."""
+    """Waits until the node has at least one SSTable, and no flush or compaction is running or due. Its SSTables then stay as they
+    are until more is written.
+
+    The engine's statistics do not say whether a compaction of a sorted level is due, so all data must fit into level 1. The
+    node's last start should not have flushed a memtable either: that SSTable does not count towards a compaction, so the wait
+    might never end."""
+    if "storage_engine.lsm.level_base_bytes" in daemon.settings:
+        raise ValueError("wait_at_rest needs the default level_base_bytes, with which the data of a test fits into level 1")
+    compacted_from = daemon.settings.get("storage_engine.lsm.l0_compact_tables", 4)
+
     def rests():
         with Operator(daemon.admin_port, daemon.host, daemon.namespace) as operator:
             facts = {fact.name: fact.text for fact in operator.status(admin.StatusRequest()).engine}
         counts = [int(facts.get("level_%d_tables" % level, 0)) for level in range(10)]
         there = sum(name.startswith("table-") for name in os.listdir(os.path.join(daemon.data, "engine")))
-        # Four flushed ones are compacted (l0_compact_tables).
-        return facts["frozen_memtables"] == "0" and counts[0] < 4 and sum(counts) == there > 0
+        return facts["frozen_memtables"] == "0" and counts[0] < compacted_from and sum(counts) == there > 0
     wait_until("an engine at rest", rests)
 
 

@@ -1,5 +1,6 @@
 """A table costs only what it holds, however much other data the node has. The cases count bytes and files of a real node, and so
-include whatever the coordinator, the replica and the background work add to the engine's share."""
+include whatever the coordinator, the replica and the background work add to the engine's share. The node has only one sorted level,
+and tests/contract/engine/cost_test.cc covers deeper trees."""
 
 import os
 import random
@@ -24,7 +25,7 @@ class BesideMuchData(unittest.TestCase):
         workspace = Workspace()
         cls.addClassCleanup(workspace.close)
         cls.daemon = workspace.daemon(storage_engine__lsm__memtable_bytes="1MiB", storage_engine__lsm__table_bytes="1MiB",
-                                      storage_engine__lsm__level_base_bytes="4MiB", sync__mode="interval", **UNHURRIED).start()
+                                      sync__mode="interval", **UNHURRIED).start()
         for table in "before", "small", "empty", "after":
             ok(Cli(cls.daemon), "table", "create", table)
         noise = random.Random(1)
@@ -36,9 +37,14 @@ class BesideMuchData(unittest.TestCase):
                              for at in range(BULK_BYTES // 2048 // 2 // len(SMALL_KEYS))]
                     wait_until("the writes", lambda: not any(
                         item.error_code for item in store.multi_put(MultiPutRequest(table=table, items=items)).items))
+        # This start flushes the rest of the commit log, and by the next one all of level 0 is due for compaction. If an SSTable that
+        # was flushed by a start stayed there, the engine would sample it in the background, and those reads would count for a scan.
+        cls.daemon.terminate()
+        cls.daemon.settings["storage_engine.lsm.l0_compact_tables"] = 1
+        cls.daemon.start()
 
     def restart(self):
-        """Leaves the node with empty memtables and caches, and with no compaction due."""
+        """Leaves the node with empty memtables and caches, with all SSTables in level 1, and with no compaction due."""
         self.assertEqual(self.daemon.terminate(), 0)
         wait_at_rest(self.daemon.start())
 
