@@ -15,7 +15,7 @@ import (
 )
 
 // Version is the Ashlar release that this library belongs to.
-const Version = "0.16.0"
+const Version = "1.0.0"
 
 const defaultPort = "7311"
 

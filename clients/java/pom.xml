@@ -5,7 +5,7 @@
 
   <groupId>org.ashlar</groupId>
   <artifactId>ashlar-parent</artifactId>
-  <version>0.16.0</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
 
   <name>Ashlar for Java</name>

@@ -19,7 +19,7 @@ Version = tuple[int, ...]
 # The newest node protocol of each published release. A later protocol requires a later version.
 RELEASED_PROTOCOLS: dict[Version, int] = {(0, 4, 0): 6, (0, 6, 0): 8, (0, 8, 0): 11, (0, 9, 0): 12, (0, 9, 1): 12, (0, 9, 2): 12,
                                           (0, 10, 0): 13, (0, 11, 0): 14, (0, 12, 0): 15, (0, 13, 0): 16, (0, 14, 0): 16,
-                                          (0, 15, 0): 17}
+                                          (0, 15, 0): 17, (0, 16, 0): 18}
 
 # Matches a possible version, such as 0.9 or 0.9.2, unless it is part of a longer dotted number such as an IP address.
 NUMBER = re.compile(r"(?<![\d.])(\d+)\.(\d+)(?:\.(\d+))?(?!\.?\d)")

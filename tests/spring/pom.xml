@@ -20,7 +20,7 @@
     <dependency>
       <groupId>org.ashlar</groupId>
       <artifactId>ashlar-spring-boot-starter</artifactId>
-      <version>0.16.0</version>
+      <version>1.0.0</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>org.ashlar</groupId>
     <artifactId>ashlar-parent</artifactId>
-    <version>0.16.0</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>ashlar-spring-boot-starter</artifactId>

@@ -1,2 +1,2 @@
 """The version of the library, which is that of the Ashlar release it belongs to."""
-VERSION = "0.16.0"
+VERSION = "1.0.0"

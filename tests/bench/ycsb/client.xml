@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>ashlar.bench</groupId>
   <artifactId>ashlar-bench-client</artifactId>
-  <version>0.16.0</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
   <dependencies>
     <dependency>

@@ -12,7 +12,7 @@ package org.ashlar.client;
  */
 public final class Ashlar {
     /** The release of Ashlar that this library belongs to. */
-    public static final String VERSION = "0.16.0";
+    public static final String VERSION = "1.0.0";
 
     private Ashlar() {}
 
