@@ -3,7 +3,7 @@
 package ashlar
 
 const (
-	apiVersion           = 12
+	apiVersion           = 13
 	errorInvalidRequest  = 1
 	errorUnavailable     = 2
 	errorTimedOut        = 3

@@ -32,7 +32,7 @@ namespace rs ashlar_thrift
 namespace netstd Ashlar.Thrift
 
 /** Version of this contract: raised when a field or call is added. */
-const i32 API_VERSION = 12
+const i32 API_VERSION = 13
 
 /** The `status` of a successful response or batch item. */
 const i32 STATUS_OK = 1
@@ -108,7 +108,7 @@ const i32 ERROR_CLOSED = 12
 const string REASON_ENTRY_TOO_LARGE = "entry_too_large"
 /** The batch has too many items, or the request exceeds limits.frame_bytes. Split it. */
 const string REASON_REQUEST_TOO_LARGE = "request_too_large"
-/** The key has limits.siblings_refuse siblings. Read it, and write with the context. */
+/** The key has limits.siblings_refuse siblings. Use `replace`, or read it and write with the context. */
 const string REASON_TOO_MANY_SIBLINGS = "too_many_siblings"
 /** The key's siblings are too large to add another one. Read it, and write with the context. */
 const string REASON_SIBLINGS_TOO_LARGE = "siblings_too_large"
@@ -306,9 +306,12 @@ struct HelloRequest {
   1: optional string client
   /**
    * The API_VERSION for which the client was written. The requests of this connection keep the meaning that they had in
-   * that version. From version 7 on, the node relies on the client to mark its retries with RequestOptions.repeated.
+   * that version. From version 7 on, the node relies on the client to mark its retries with RequestOptions.repeated. Up
+   * to version 12, a read does not count fallback nodes that lack the key, and GetResponse.value is not set.
    */
   2: optional i32 api_version
+  /** Leaves GetResponse.value unset on this connection, for a client that reads only `values`. Since API_VERSION 13. */
+  3: optional bool omit_newest_value
 }
 /** The permissions that a user has on one table or on the cluster. */
 struct Grant {
@@ -387,8 +390,20 @@ struct GetResponse {
    * can be used as a fencing token.
    */
   6: optional bool serial
+  /**
+   * The value of the key, or absent if the key does not exist. If there are siblings, this is the one that was written
+   * last. It is also absent if the siblings are so large that the response has no room for a copy. Since API_VERSION 13.
+   */
+  7: optional binary value
+  /**
+   * True if too few replicas were reachable and fallback nodes made up the quorum. Such a read can miss an acknowledged
+   * write or removal; Consistency.owners_only makes it fail instead. Nodes before API_VERSION 13 omit this field, and
+   * their reads are degraded if Achieved.owners is less than Achieved.needed.
+   */
+  8: optional bool degraded
 }
 
+/** The arguments of `replace` and of `put`. */
 struct PutRequest {
   1: string table
   2: binary key
@@ -400,11 +415,11 @@ struct PutRequest {
    */
   4: optional binary context
   /**
-   * Without a context: read the key first and replace the versions found. A put with neither a context nor overwrite
-   * adds a sibling.
+   * Without a context: read the key first and replace the versions found. `replace` always does that, and ignores this
+   * field. A `put` with neither a context nor overwrite adds a sibling.
    * The read uses the request's consistency level (one for LEVEL_ANY, and the table's read level if the request has
-   * none). If too few replicas respond, the put proceeds, and versions that it missed return as siblings; with
-   * owners_only it fails instead.
+   * none). If too few replicas respond, the write proceeds, and versions that it missed return as siblings. With
+   * owners_only, as many replicas must respond to the read as the write needs.
    */
   5: optional bool overwrite
   /** The TTL in seconds. If absent, the table's default applies; 0 means that the value never expires. */
@@ -437,7 +452,7 @@ struct PutResponse {
   /** The context of the new version, which the same client can pass to its next put. */
   2: binary context
   3: Achieved achieved
-  /** After a CRDT increment: the counter's value on the node that applied it. If absent, read the key. */
+  /** After a CRDT increment: the counter's value on the replica that applied it. If absent, read the key. */
   4: optional i64 sum
 }
 
@@ -469,6 +484,8 @@ struct ExistsResponse {
   2: bool found
   3: i32 siblings
   4: Achieved achieved
+  /** As in GetResponse. */
+  5: optional bool degraded
 }
 
 struct MultiGetRequest {
@@ -494,6 +511,8 @@ struct MultiGetItem {
    * microseconds since 1970 UTC. Since API_VERSION 12.
    */
   11: optional i64 removed_us
+  /** As in GetResponse. */
+  12: optional bool degraded
 }
 /** What a mirror needs to know about its source or its target, according to the node that responds. */
 struct MirrorState {
@@ -866,6 +885,12 @@ struct ChangesResponse {
 service Ashlar {
   HelloResponse hello(1: HelloRequest request) throws (1: StoreError failure)
   GetResponse get(1: GetRequest request) throws (1: StoreError failure)
+  /**
+   * Stores a value in place of the key's current one or, with a context, in place of the versions that the context
+   * covers. This is the usual way to write. Since API_VERSION 13.
+   */
+  PutResponse replace(1: PutRequest request) throws (1: StoreError failure)
+  /** Like `replace`, except that a request with neither a context nor overwrite adds a sibling. */
   PutResponse put(1: PutRequest request) throws (1: StoreError failure)
   RemoveResponse remove(1: RemoveRequest request) throws (1: StoreError failure)
   ExistsResponse exists(1: ExistsRequest request) throws (1: StoreError failure)

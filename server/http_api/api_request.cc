@@ -38,6 +38,7 @@ enum class Field : std::uint8_t {
     share,
     shares,
     consistency,
+    owners_only,
     timeout,
     request_id,
     first_attempt,
@@ -97,6 +98,7 @@ constexpr auto field_rules = [] {
         {"share", Field::share, bodies_of(changes)},
         {"shares", Field::shares, bodies_of(changes)},
         {"consistency", Field::consistency, every_body},
+        {"owners_only", Field::owners_only, bodies_of(get, put, remove, get_many, put_many)},
         {"timeout_ms", Field::timeout, every_body},
         {"request_id", Field::request_id, every_body},
         {"first_attempt", Field::first_attempt, bodies_of(put, remove, increment, put_many)},
@@ -285,6 +287,10 @@ private:
                 break;
             case Field::consistency:
                 read_consistency();
+                break;
+            case Field::owners_only:
+                // Generated clients send false for a field that was not set, which must not relax a strict table.
+                out_.options.strict = in_.read_boolean(name);
                 break;
             case Field::timeout:
                 out_.options.timeout_ms = read_int32(0);

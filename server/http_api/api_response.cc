@@ -1,7 +1,6 @@
 #include "server/http_api/api_response.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include "host/security/misplaced_tokens.h"
 #include "kit/byte_encoding.h"
@@ -180,9 +179,8 @@ void write_version(ObjectWriter& out, const port::ReplyVersion& version) {
 
 void write_contents(ObjectWriter& out, const port::ReplyItem& item) {
     out.add("exists", !item.values.empty());
-    // The dot breaks ties, so that every node chooses the same sibling.
-    const auto age = [](const port::ReplyVersion& version) { return std::tie(version.wall, version.dot); };
-    if (!item.values.empty()) write_version(out, *std::ranges::max_element(item.values, {}, age));
+    if (item.achieved.degraded) out.add("degraded", true);
+    if (!item.values.empty()) write_version(out, port::newest_of(item.values));
     if (item.values.size() > 1) out.add_array("siblings", item.values, write_version);
     out.add_opaque("context", item.context);
 }

@@ -8,7 +8,7 @@ namespace ashlar::server {
 namespace {
 
 /// Upper bounds on the field names, numbers and punctuation of an entry, a version and an error.
-constexpr std::size_t entry_syntax_bytes = 64, version_syntax_bytes = 112, error_syntax_bytes = 200;
+constexpr std::size_t entry_syntax_bytes = 80, version_syntax_bytes = 112, error_syntax_bytes = 200;
 
 std::size_t base64_bytes(View bytes) {
     return (bytes.size() + 2) / 3 * 4;

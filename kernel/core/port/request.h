@@ -4,11 +4,13 @@
 // has checked the sizes of frames and containers, and the node checks everything else.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "ashlar/result.h"
@@ -129,6 +131,7 @@ struct Request {
     bool repeated = false;         ///< The client has sent this request before, with the same request ID.
     bool only_serial = false;      ///< The request fails unless the table is serial.
     bool omits_repeated = false;   ///< The client is not known to set `repeated` on its retries.
+    bool avoids_degraded = false;  ///< For older clients: a fallback node counts for a read only if it has the key.
     bool is_merged_value = false;  ///< The values may be as large as Limits::merged_bytes().
     Instant deadline;              ///< The host applies the default and the maximum.
     // The arguments of a scan.
@@ -169,6 +172,7 @@ struct Achieved {
     std::uint32_t replicas = 0;
     Epoch epoch;
     bool merged = false;
+    bool degraded = false;           ///< A read has reached its quorum only with fallback nodes or incomplete replicas.
     const Timing* timing = nullptr;  ///< Set for slow and sampled requests, and valid as long as the reply's views.
 };
 
@@ -180,6 +184,14 @@ struct ReplyVersion {
     Dot dot;
     View kind = {};  ///< See Version::value_kind.
 };
+
+/// Returns the sibling that was written last. The dot breaks ties, so that every node chooses the same one. `values`
+/// must not be empty.
+inline const ReplyVersion& newest_of(std::span<const ReplyVersion> values) {
+    return *std::max_element(values.begin(), values.end(), [](const ReplyVersion& a, const ReplyVersion& b) {
+        return std::tie(a.wall, a.dot) < std::tie(b.wall, b.dot);
+    });
+}
 
 /// An error for a client, with the reason by which a program can recognise it.
 struct Rejection {

@@ -17,6 +17,7 @@ struct User {
     WallTime expires{0};               ///< The earliest expiry in the certificate chain, or 0 for none.
     std::string library{};             ///< What the client called itself in `hello`.
     std::int32_t api_version = 0;      ///< The API version that the client stated in `hello`, or 0.
+    bool omits_newest_value = false;   ///< See HelloRequest.omit_newest_value in ashlar.thrift.
 
     const std::string& name() const { return certificate.name; }
 

@@ -12,5 +12,5 @@ kernel_sources += files(
   'scan/key_window.cc', 'scan/merged_cursor.cc', 'scan/page_token.cc', 'scan/range_read.cc', 'scan/scan_plan.cc',
   'scan/scan_work.cc', 'scan/scanned_entries.cc',
   'versions/client_context.cc', 'versions/common_protocol.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
-  'admin/table_rename.cc', 'scan/range_reader.cc',
+  'admin/table_rename.cc', 'scan/range_reader.cc', 'coordinator/degraded_read.cc',
 )

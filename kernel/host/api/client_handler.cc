@@ -15,6 +15,7 @@ std::optional<port::Call> call_of(ClientMethod method) {
     constexpr int first = static_cast<int>(ClientMethod::get);
     static_assert(static_cast<int>(port::Call::get) == 0 &&
                   static_cast<int>(port::Call::changes) == static_cast<int>(ClientMethod::changes) - first);
+    if (method == ClientMethod::replace) return port::Call::put;
     if (method < ClientMethod::get || ClientMethod::changes < method) return std::nullopt;
     return static_cast<port::Call>(static_cast<int>(method) - first);
 }
@@ -25,9 +26,11 @@ bool ClientHandler::take(Connection& from, View payload) {
     auto head = read_head(payload);
     if (!head || head->type != message_call) return false;
     ClientMethod method = client_method(head->method);
-    ReplyTo to{head->format, head->number, method_name(method)};
-    const bool has_hot_codec = ClientMethod::get <= method && method <= ClientMethod::exists;
-    if (has_hot_codec && head->format == WireFormat::binary) return handle_hot(from, *head, *call_of(method), to);
+    const bool with_newest_value = has_current_reads(from.user().api_version) && !from.user().omits_newest_value;
+    ReplyTo to{head->format, head->number, method_name(method), with_newest_value};
+    const bool has_hot_codec =
+        (ClientMethod::get <= method && method <= ClientMethod::exists) || method == ClientMethod::replace;
+    if (has_hot_codec && head->format == WireFormat::binary) return handle_hot(from, *head, method, to);
     if (method == ClientMethod::hello) return handle_hello(from, payload, to);
     if (method == ClientMethod::ring) return handle_ring(from, payload, to);
     if (method == ClientMethod::unknown) {
@@ -37,10 +40,11 @@ bool ClientHandler::take(Connection& from, View payload) {
     return handle_generated(from, payload, method, to);
 }
 
-bool ClientHandler::handle_hot(Connection& from, const MessageHeader& head, port::Call call, const ReplyTo& to) {
+bool ClientHandler::handle_hot(Connection& from, const MessageHeader& head, ClientMethod method, const ReplyTo& to) {
     port::Request node_request;
     RequestOptions options;
-    if (!decode_hot(call, head.body, node_request, options)) return false;
+    if (!decode_hot(*call_of(method), head.body, node_request, options)) return false;
+    if (method == ClientMethod::replace) apply_replace(node_request.item);
     hand_over(from, to, options, {}, node_request);
     return true;
 }
@@ -100,7 +104,7 @@ void ClientHandler::forget(port::Ticket ticket) {
 bool ClientHandler::handle_hello(Connection& from, View payload, const ReplyTo& to) {
     ParsedHello hello;
     if (parse_hello(to.format, payload, hello) != ReadOutcome::fine) return false;
-    from.introduce(hello.client, hello.api_version);
+    from.introduce(hello.client, hello.api_version, hello.omits_newest_value);
     HelloFacts facts = info_.hello();
     facts.user = info_.rights(from.user());
     from.answer_now([&](Bytes& out) { encode_hello(to, facts, out); });

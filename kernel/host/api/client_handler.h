@@ -40,7 +40,7 @@ public:
     void set_rules(DeadlineRules rules) { rules_ = rules; }
 
 private:
-    bool handle_hot(Connection& from, const MessageHeader& head, port::Call call, const ReplyTo& to);
+    bool handle_hot(Connection& from, const MessageHeader& head, ClientMethod method, const ReplyTo& to);
     bool handle_generated(Connection& from, View payload, ClientMethod method, const ReplyTo& to);
     bool handle_hello(Connection& from, View payload, const ReplyTo& to);
     bool handle_ring(Connection& from, View payload, const ReplyTo& to);

@@ -185,10 +185,11 @@ void Connection::measure_backlog(Instant now, const StallWatch& stalls) {
     unread_.earlier = std::min(std::max(age, stalls.backlog_age()), most);
 }
 
-void Connection::introduce(View library, std::int32_t api_version) {
+void Connection::introduce(View library, std::int32_t api_version, bool omits_newest_value) {
     constexpr std::size_t library_bytes_max = 64;
     if (!library.empty()) user_.library.assign(library.substr(0, library_bytes_max));
     if (api_version != 0) user_.api_version = api_version;
+    if (omits_newest_value) user_.omits_newest_value = true;
     user_.client_number = 0;
 }
 

@@ -60,7 +60,7 @@ public:
     Result<void> admit_wait(port::Call call);
     const port::User& user() const { return user_; }
     /// Records what the client says about itself in its `hello` call. Empty arguments change nothing.
-    void introduce(View library, std::int32_t api_version);
+    void introduce(View library, std::int32_t api_version, bool omits_newest_value);
     /// Returns how long the frame that is being handled waited in the socket because the event loop was stalled.
     Duration unread() const { return unread_.current; }
 

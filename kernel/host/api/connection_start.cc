@@ -97,7 +97,7 @@ void Connection::security_changed() {
     if (tls_) {
         judged_by_ = listener_.shared().security->revocations_changed();
         const port::User before = std::exchange(user_, listener_.shared().security->user_of(*tls_, address_));
-        introduce(before.library, before.api_version);
+        introduce(before.library, before.api_version, before.omits_newest_value);
     }
     if (listener_.security_mode() != SecurityMode::required) return;
     if (!is_.proven) return judge_client();

@@ -34,10 +34,11 @@ std::size_t content_bytes(const port::ReplyItem& item) {
 }
 
 /// Estimates the size of the reply to a read. Returns 0 for other calls, whose outcome the client must always learn.
-std::size_t read_reply_bytes(const port::Reply& reply) {
+std::size_t read_reply_bytes(const ReplyTo& to, const port::Reply& reply) {
     if (reply.call != port::Call::get && reply.call != port::Call::multi_get && reply.call != port::Call::scan)
         return 0;
     std::size_t bytes = item_overhead + content_bytes(reply.item);
+    if (to.with_newest_value && !reply.item.values.empty()) bytes += port::newest_of(reply.item.values).value.size();
     for (const port::ReplyItem& item : reply.items) bytes += item_overhead + item.key.size() + content_bytes(item);
     return bytes;
 }
@@ -99,10 +100,16 @@ void ReplyWriter::send(port::Ticket ticket, RequestResult result, Write write) {
 
 void ReplyWriter::reply(port::Ticket ticket, const port::Reply& reply) {
     if (deliver_to_asker(ticket, reply)) return;
-    const PendingCall* call = calls_.find(ticket);
+    PendingCall* call = calls_.find(ticket);
     if (call == nullptr) return;
-    if (const std::size_t bytes = read_reply_bytes(reply); !call->connection->reserve_reply(call->slot, bytes))
-        return refuse(ticket, port::Failure(no_memory_for_reply(bytes)));
+    std::size_t expected = read_reply_bytes(call->to, reply);
+    // Siblings that fit into a frame stay readable, even if the copy of the newest one does not fit beside them.
+    if (expected > client_frame_max) {
+        call->to.with_newest_value = false;
+        expected = read_reply_bytes(call->to, reply);
+    }
+    if (!call->connection->reserve_reply(call->slot, expected))
+        return refuse(ticket, port::Failure(no_memory_for_reply(expected)));
     send(ticket, result_of_all(reply), [&](const ReplyTo& to, Bytes& out) {
         const std::size_t before = out.size();
         const auto fits = [&] { return out.size() - before <= client_frame_max + length_bytes; };

@@ -31,6 +31,7 @@ enum class ClientMethod : std::uint8_t {
     increment,
     wait_for_write,
     changes,
+    replace,
     ring
 };
 
@@ -77,6 +78,7 @@ struct HelloFacts {
 struct ParsedHello {
     std::string client;
     std::int32_t api_version = 0;
+    bool omits_newest_value = false;
 };
 
 ReadOutcome parse_hello(WireFormat format, View payload, ParsedHello& out);

@@ -85,6 +85,7 @@ void fill(const port::Reply& reply, thrift::GetResponse& out) {
     out.achieved = achieved_of(reply.item.achieved);
     if (reply.latest_wins) out.__set_latest_wins(true);
     if (reply.is_serial) out.__set_serial(true);
+    out.__set_degraded(reply.item.achieved.degraded);
 }
 void fill(const port::Reply& reply, thrift::PutResponse& out) {
     out.context = reply.item.context;
@@ -100,6 +101,7 @@ void fill(const port::Reply& reply, thrift::ExistsResponse& out) {
     out.found = reply.found;
     out.siblings = static_cast<std::int32_t>(reply.item.values.size());
     out.achieved = achieved_of(reply.item.achieved);
+    out.__set_degraded(reply.item.achieved.degraded);
 }
 template <class Response>
 requires std::same_as<Response, thrift::PutIfResponse> || std::same_as<Response, thrift::SettleResponse>
@@ -125,6 +127,7 @@ void fill(const port::Reply& reply, thrift::MultiGetResponse& out) {
     for (std::size_t i = 0; i < reply.items.size(); ++i) {
         fill_item(reply.items[i], out.items[i]);
         out.items[i].values = values_of(reply.items[i].values);
+        out.items[i].__set_degraded(reply.items[i].achieved.degraded);
         if (reply.items[i].removed.us != 0) out.items[i].__set_removed_us(reply.items[i].removed.us);
     }
     if (reply.mirror == nullptr) return;
@@ -181,6 +184,9 @@ void encode(const ReplyTo& to, const port::Reply& reply, Bytes& out) {
     outcome.__isset.success = true;
     outcome.success.status = thrift::g_ashlar_constants.STATUS_OK;
     fill(reply, outcome.success);
+    if constexpr (std::same_as<Outcome, thrift::Ashlar_get_result>)
+        if (to.with_newest_value && !reply.item.values.empty())
+            outcome.success.__set_value(Bytes(port::newest_of(reply.item.values).value));
     write_message(to, message_reply, outcome, out);
 }
 

@@ -7,7 +7,7 @@ namespace {
 
 constexpr View client_names[] = {"",          "hello", "get",    "put",    "remove",    "exists",         "multi_get",
                                  "multi_put", "scan",  "put_if", "settle", "increment", "wait_for_write", "changes",
-                                 "ring"};
+                                 "replace",   "ring"};
 
 void copy_options(const thrift::RequestOptions& given, RequestOptions& options) {
     if (given.__isset.consistency) {
@@ -196,6 +196,11 @@ ReadOutcome parse_request(ClientMethod method, WireFormat format, View payload, 
             return parse<thrift::Ashlar_get_args>(Call::get, format, payload, out);
         case ClientMethod::put:
             return parse<thrift::Ashlar_put_args>(Call::put, format, payload, out);
+        case ClientMethod::replace: {
+            const ReadOutcome outcome = parse<thrift::Ashlar_put_args>(Call::put, format, payload, out);
+            apply_replace(out.node_request.item);
+            return outcome;
+        }
         case ClientMethod::remove:
             return parse<thrift::Ashlar_remove_args>(Call::remove, format, payload, out);
         case ClientMethod::exists:
@@ -229,6 +234,7 @@ ReadOutcome parse_hello(WireFormat format, View payload, ParsedHello& out) {
     ReadOutcome outcome = read_args(format, payload, args);
     if (args.request.__isset.client) out.client = args.request.client;
     if (args.request.__isset.api_version) out.api_version = args.request.api_version;
+    out.omits_newest_value = args.request.omit_newest_value;
     return outcome;
 }
 

@@ -185,7 +185,7 @@ void write_entries(HotWriter& out, std::span<const port::ReplyItem> entries) {
     }
 }
 
-void write_answer(HotWriter& out, const port::Reply& reply) {
+void write_answer(HotWriter& out, const ReplyTo& to, const port::Reply& reply) {
     out.i32_field(1, 1);  // STATUS_OK
     switch (reply.call) {
         case port::Call::get:
@@ -194,11 +194,15 @@ void write_answer(HotWriter& out, const port::Reply& reply) {
             write_achieved(out, 4, reply.item.achieved);
             if (reply.latest_wins) out.boolean_field(5, true);
             if (reply.is_serial) out.boolean_field(6, true);
+            if (to.with_newest_value && !reply.item.values.empty())
+                out.bytes_field(7, port::newest_of(reply.item.values).value);
+            out.boolean_field(8, reply.item.achieved.degraded);
             break;
         case port::Call::exists:
             out.boolean_field(2, reply.found);
             out.i32_field(3, static_cast<std::int32_t>(reply.item.values.size()));
             write_achieved(out, 4, reply.item.achieved);
+            out.boolean_field(5, reply.item.achieved.degraded);
             break;
         case port::Call::scan:
             write_entries(out, reply.items);
@@ -243,7 +247,7 @@ void encode_hot(const ReplyTo& to, const port::Reply& reply, Bytes& out) {
     HotWriter writer(out);
     writer.begin(to, message_reply);
     writer.field(structure, 0);
-    write_answer(writer, reply);
+    write_answer(writer, to, reply);
     writer.stop();
     writer.end();
 }

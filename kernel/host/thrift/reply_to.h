@@ -8,7 +8,8 @@ namespace ashlar::host {
 struct ReplyTo {
     WireFormat format = WireFormat::binary;
     std::int32_t number = 0;
-    View method;  ///< points to a string that is never freed
+    View method;                     ///< points to a string that is never freed
+    bool with_newest_value = false;  ///< The reply to a get has GetResponse.value.
 };
 
 inline constexpr std::uint8_t message_reply = 2;

@@ -34,13 +34,25 @@ struct RequestOptions {
 Result<void> apply_options(const RequestOptions& options, const DeadlineRules& rules, Instant now,
                            port::Request& node_request);
 
+/// Whether a client that has stated this API version, or 0 for none, is sent degraded reads and GetResponse.value.
+inline bool has_current_reads(std::int32_t version) {
+    constexpr std::int32_t with_degraded_reads = 13;
+    return version == 0 || version >= with_degraded_reads;
+}
+
 /// Gives a request the meaning that it has in the API version that its client has stated, or 0 if it has stated none.
 inline void apply_api_version(std::int32_t version, const RequestOptions& options, port::Request& node_request) {
     constexpr std::int32_t with_repeated = 7, always_adding_ttls = 11;
     node_request.omits_repeated = version < with_repeated;
+    node_request.avoids_degraded = !has_current_reads(version);
     if (node_request.call == port::Call::increment &&
         (version == always_adding_ttls || (version == 0 && options.ttl_ms)))
         node_request.increment.adds_ttl = true;
+}
+
+/// Turns a put into the call `replace`. A CRDT operation is applied to the stored value, so it never overwrites.
+inline void apply_replace(port::Item& item) {
+    item.overwrite = !item.operation;
 }
 
 Result<Consistency> consistency_of(std::int32_t level, std::int32_t replicas);

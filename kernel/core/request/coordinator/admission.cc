@@ -248,6 +248,7 @@ port::Objection admit_item(const AdmissionContext& gate, const port::Turn& turn,
     op.overwrite = item.overwrite;
     op.without_values = item.without_values;
     op.strict = request.strict.value_or(table.table->owners_only);
+    op.avoids_degraded = request.avoids_degraded;
     const Consistency& asked = request.consistency;
     const bool by_table = asked.level == Level::table_default;
     op.write_level = by_table ? table.table->write : asked;

@@ -186,11 +186,16 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     lost(turn, *op, from);
 }
 
-/// Fallback nodes are not asked, because they would wait for the same slow replicas and only add load.
-void Forwarder::ask_next_owner(const port::Turn& turn, Operation& op) {
+/// A fallback node is asked only if the replicas seem to be gone. If they are merely slow, it would wait for them too.
+void Forwarder::pass_by(const port::Turn& turn, Operation& op) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (op.candidates.empty() || table == nullptr) return;
-    if (tables::is_owner(table->placement->walk(op.token), op.candidates.front().node)) (void)ask_next(turn, op);
+    const auto is_gone = [&](const ReplicaRequest& ask) {
+        return ask.state != ReplicaRequest::State::waiting || ops_.seems_gone(turn, ask.target.node);
+    };
+    if (tables::is_owner(table->placement->walk(op.token), op.candidates.front().node) ||
+        (!op.strict && std::ranges::all_of(op.asks, is_gone)))
+        (void)ask_next(turn, op);
 }
 
 void Forwarder::lost(const port::Turn& turn, Operation& op, NodeId node) {

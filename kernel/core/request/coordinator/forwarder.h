@@ -38,8 +38,8 @@ public:
     /// Forwards a write that this node could not store, usually because its disk is full. Returns false if the write
     /// may already have been applied, or if no other replica can take it.
     bool forward_unkept(const port::Turn& turn, Operation& op, Code why);
-    /// Offers the write to the next replica as well, because the replica that was asked has not responded.
-    void ask_next_owner(const port::Turn& turn, Operation& op);
+    /// Offers the write to the next candidate as well, because the node that was asked has not responded.
+    void pass_by(const port::Turn& turn, Operation& op);
     /// Handles the loss of the connection to a node whose response is pending.
     void lost(const port::Turn& turn, Operation& op, NodeId node);
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardReady& ready);

@@ -39,13 +39,15 @@ inline bool writes(port::Call call) {
 
 /// A request that was sent to one replica, and its outcome.
 struct ReplicaRequest {
-    /// `lacks` means that the replica answered a read but may be missing data, so its response does not count.
+    /// `lacks` means that the node answered a read but may be missing data, so its response does not count. A client's
+    /// read may still use it for a degraded result (degraded_read.h).
     enum class State : std::uint8_t { waiting, yes, lacks, no };
     tables::Target target;
     Instant sent;
     State state = State::waiting;
     bool digest = false;      ///< The read asked only for the hash of the entry.
     bool is_covered = false;  ///< A substitute for this slow replica has been asked, or none is left.
+    bool is_silent = false;   ///< The request has been unanswered for `silent_after`.
     std::uint64_t hash = 0;   ///< The hash of the replica's entry, or 0 if it has none.
     NodeId relay = {};        ///< If set, the write was sent through this node and not yet directly.
     bool returned = false;    ///< The replica was recently down, so it counts only if too few others respond.
@@ -100,10 +102,11 @@ struct OperationHead {
     Epoch term;     ///< The epoch of the last change of the key's replicas, sent with each request (epoch_fence.h).
     Error trouble;  ///< The error of the last replica that failed.
     port::Call call = port::Call::get;
-    bool strict = false;          ///< Fallback nodes do not count towards the quorum.
-    bool without_values = false;  ///< The reply carries only the causal context.
-    bool shows_removal = false;   ///< The reply distinguishes a removed key from one that was never written.
-    bool holds_lock = false;      ///< The operation holds its key's lock (key_locks.h).
+    bool strict = false;           ///< Fallback nodes do not count towards the quorum.
+    bool avoids_degraded = false;  ///< See port::Request::avoids_degraded.
+    bool without_values = false;   ///< The reply carries only the causal context.
+    bool shows_removal = false;    ///< The reply distinguishes a removed key from one that was never written.
+    bool holds_lock = false;       ///< The operation holds its key's lock (key_locks.h).
     ReadOptions read_options;
 
     Stage stage() const { return stage_; }
@@ -146,12 +149,15 @@ struct StageParts {
         std::uint64_t gathered_hash = 0;
         Instant count_returned_at = port::never;  ///< When responses of recently restarted replicas start to count.
         bool counts_returned = false;
+        bool has_substitutes = false;  ///< A node has responded that counts only for a degraded result.
+        bool is_degraded = false;
     } reading;
     /// Facts recorded when a write looked up the key's current entry on this node.
     struct {
         std::uint64_t complete_through = 0;  ///< See Change::complete_through.
         Sequence seen_at = 0;                ///< The entry reflects all writes up to this one; 0 if that is unknown.
         std::optional<std::uint64_t> past;   ///< PastActors::proven(): which old writer IDs may be dropped.
+        bool is_complete = false;            ///< This node is a replica with complete data for the key.
     } lookup;
     struct {
         Dot made;                         ///< The dot of the new version.
@@ -232,6 +238,11 @@ struct Operation : Buffers, OperationHead, WriteOptions, StageParts, RequestTrac
     bool tolerates_partial_read() const {
         return (replaces_found() || retry.needs_read) && call != port::Call::put_if &&
                (!strict || write_level.level == Level::any);
+    }
+    /// Whether this strict write may proceed once its initial read has reached as many replicas as the write needs. A
+    /// retry may not, because it could miss its first attempt.
+    bool reads_at_least_write_quorum() const {
+        return strict && replaces_found() && call != port::Call::put_if && !may_repeat;
     }
     /// Whether a write with the same request ID may already have been applied.
     bool may_be_made() const { return request.given() && (!drawn || forwarding.only_finishes); }

@@ -14,15 +14,19 @@ constexpr Duration epoch_pause_least = milliseconds(20);
 constexpr Duration epoch_pause_most = milliseconds(320);
 
 /// Whether the operation could continue without this response, for example by asking another node.
-bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask) {
+bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask, NodeId self) {
+    // A write needs this node's disk in any case, but a read can do without it.
+    if (ask.target.node == self) return op.stage() == Stage::reading && !op.strict && !ask.is_silent && !op.writes();
     switch (op.stage()) {
         case Stage::writing:
+            return ask.relay.value != 0 || (!op.strict && !ask.is_silent);
         case Stage::completing:
             return ask.relay.value != 0;
         case Stage::forwarded:
             return !ask.is_covered;
         case Stage::reading:
-            return op.candidates.empty() && (op.tolerates_partial_read() || (!op.strict && !ask.is_covered));
+            if (op.strict && !op.tolerates_partial_read()) return !ask.is_silent && op.reads_at_least_write_quorum();
+            return !ask.is_silent || (op.candidates.empty() && !ask.is_covered);
         default:
             return false;
     }
@@ -163,7 +167,7 @@ void Operations::choose_readers(Operation& op, const tables::ServedTable& table,
                                 Token first) const {
     const Walk& walk = table.placement->walk(first);
     begin_quorum(op, op.read_needs, table, walk, tokens);
-    op.reading.counts_returned = false;
+    op.reading.counts_returned = op.reading.has_substitutes = false;
     op.reading.count_returned_at = port::never;
     table.orders->as_of(members_.changes());
     op.candidates = table.orders->readers(walk, context_.catalogue.self(), context_.health, !op.strict);
@@ -325,10 +329,14 @@ LatencyTracker::Read Operations::read_kind(const Operation& op) {
 ReplicaRequest* Operations::next_silent(Operation& op) const {
     ReplicaRequest* next = nullptr;
     for (ReplicaRequest& ask : op.asks) {
-        if (ask.state != ReplicaRequest::State::waiting || ask.target.node == context_.catalogue.self()) continue;
-        if (may_be_passed_by(op, ask) && (next == nullptr || ask.sent < next->sent)) next = &ask;
+        if (ask.state != ReplicaRequest::State::waiting || (next != nullptr && next->sent <= ask.sent)) continue;
+        if (may_be_passed_by(op, ask, context_.catalogue.self())) next = &ask;
     }
     return next;
+}
+
+bool Operations::seems_gone(const port::Turn& turn, NodeId node) const {
+    return members_.heard(node) + Duration{silent_after.us / 2} <= turn.now.steady;
 }
 
 }  // namespace ashlar::request

@@ -140,6 +140,9 @@ public:
     static LatencyTracker::Read read_kind(const Operation& op);
     /// Returns the oldest unanswered request that the operation could continue without, or nullptr.
     ReplicaRequest* next_silent(Operation& op) const;
+    /// Whether a node that has left a request unanswered has sent nothing else lately either. A node that is only busy
+    /// keeps responding to other requests, and turning to a fallback node would then add to the load.
+    bool seems_gone(const port::Turn& turn, NodeId node) const;
     LatencyTracker& timings() { return timings_; }
     const LatencyTracker& timings() const { return timings_; }
     SlowRequests& slow() { return slow_; }

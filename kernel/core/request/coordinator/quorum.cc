@@ -72,6 +72,14 @@ bool Quorum::wants(View datacentre) const {
     return false;
 }
 
+bool Quorum::awaits(View datacentre) const {
+    for (std::size_t i = 0; i < tallies_.size(); ++i) {
+        const Need& need = needs_->groups[i];
+        if (concerns(need, datacentre) && tallies_[i].yes < need.count) return true;
+    }
+    return false;
+}
+
 bool Quorum::impossible(std::span<const View> askable) const {
     for (std::size_t i = 0; i < tallies_.size(); ++i) {
         const Need& need = needs_->groups[i];

@@ -60,6 +60,8 @@ public:
     bool enough() const;
     /// Whether one more request in this data centre is needed, even if all pending requests succeed.
     bool wants(View datacentre) const;
+    /// Whether the quorum still lacks a success that a node in this data centre could provide.
+    bool awaits(View datacentre) const;
     /// Whether the quorum must fail, even if all pending requests succeed and so do further ones to `askable`.
     bool impossible(std::span<const View> askable) const;
     /// Returns a group with too few responses, preferably one that can no longer succeed, or nothing if enough().

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kit/checksum.h"
+#include "request/coordinator/degraded_read.h"
 #include "request/coordinator/request_errors.h"
 #include "request/coordinator/retries.h"
 
@@ -10,6 +11,28 @@ namespace ashlar::request {
 namespace {
 
 constexpr std::optional<View> not_yet;
+
+/// Whether every request has been answered or is overdue, so that nothing better can be expected.
+bool has_only_silent_requests(const Operation& op) {
+    for (const ReplicaRequest& ask : op.asks)
+        if (ask.state == ReplicaRequest::State::waiting && !ask.is_silent) return false;
+    return true;
+}
+
+/// Counts the responses to the read before a strict write against the write's own consistency level.
+std::optional<Quorum> as_write_quorum(const Operation& op, const tables::ServedTable& table) {
+    auto needs = table.placement->needs(op.write_level, op.token);
+    if (!needs) return std::nullopt;
+    Quorum quorum;
+    quorum.init(std::move(*needs), 0, {}, false);
+    for (const ReplicaRequest& ask : op.asks) {
+        const View datacentre = table.placement->datacentre_of(ask.target.node);
+        quorum.ask(datacentre, false);
+        if (ask.state == ReplicaRequest::State::waiting) continue;
+        quorum.add(Quorum::Answer{ask.state == ReplicaRequest::State::yes, true, false, false, datacentre});
+    }
+    return quorum;
+}
 
 }  // namespace
 
@@ -39,6 +62,8 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
     if (table == nullptr) return table_dropped();
     for (;;) {
         if (op.quorum.enough()) return std::optional<View>(op.gathered);
+        if (op.reading.has_substitutes && accept_degraded(turn, op, *table, Substitutes::with_key))
+            return std::optional<View>(op.gathered);
         auto target = Operations::next_candidate(op, *table);
         if (!target) break;
         auto answer = ask(turn, op, *target);
@@ -46,15 +71,33 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
         count(op, op.asks.back(), *answer);
         if (auto kept = keep(op, *table, *answer, op.asks.back().hash); !kept) return kept.error();
     }
-    if (ops_.await_others(turn, op) || !op.quorum.impossible(ops_.candidate_datacentres(op))) return not_yet;
-    if (ops_.count_returned(op)) return advance(turn, op);
+    // This is the usual case: the pending responses are enough, and none of them is overdue.
+    const bool is_overdue = has_only_silent_requests(op);
+    if (!is_overdue && !op.quorum.impossible({})) {
+        (void)ops_.await_others(turn, op);
+        return not_yet;
+    }
+    if (ops_.await_others(turn, op)) return not_yet;
+    const std::vector<View> askable = ops_.candidate_datacentres(op);
+    const bool is_short = op.quorum.impossible(askable);
+    if (is_short && ops_.count_returned(op)) return advance(turn, op);
     if (op.tolerates_partial_read()) {
-        if (op.awaits_replicas()) return not_yet;
+        if (!is_short || op.awaits_replicas()) return not_yet;
         const bool heard = std::any_of(op.asks.begin(), op.asks.end(), [](const ReplicaRequest& ask) {
             return ask.state != ReplicaRequest::State::no;
         });
         // At consistency level `any`, a write proceeds even if no replica has responded to its initial read.
         if (heard || op.write_level.level == Level::any) return std::optional<View>(op.gathered);
+    } else if (op.reads_at_least_write_quorum()) {
+        const std::optional<Quorum> quorum = as_write_quorum(op, *table);
+        if (is_overdue && quorum && quorum->enough()) return std::optional<View>(op.gathered);
+        if (op.awaits_replicas() && (!is_short || (quorum && !quorum->impossible({})))) return not_yet;
+    } else {
+        const Substitutes which = op.avoids_degraded ? Substitutes::with_key : Substitutes::all;
+        if (is_overdue && op.reading.has_substitutes && accept_degraded(turn, op, *table, which))
+            return std::optional<View>(op.gathered);
+        if (op.awaits_replicas() && !with_substitutes(op, *table, which).impossible(askable)) return not_yet;
+        if (op.reading.has_substitutes && with_substitutes(op, *table, which).enough()) return no_replica_knows(*table);
     }
     return too_few(op, "have complete data for its range");
 }
@@ -86,9 +129,11 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
 void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
     // A replica's response counts only if the replica has complete data, because it might otherwise have lost a write
     // that it acknowledged. The exception is the new replica of a moving partition, which is asked only for its recent
-    // writes (ReadOptions::both_rings). A fallback node counts only if it has the key.
+    // writes (ReadOptions::both_rings). For the read before a write, a fallback node counts if it has the key.
     bool holds = !answer.entry.empty() || answer.hash != 0;
-    bool counts = answer.ok && (ask.target.owner() ? answer.complete || ask.sides == ring::wanted_side : holds);
+    bool counts =
+        answer.ok && (ask.target.owner() ? answer.complete || ask.sides == ring::wanted_side : holds && op.writes());
+    if (!counts && answer.ok && !op.strict && !op.writes()) op.reading.has_substitutes = true;
     ask.returned = counts && ask.target.owner() && answer.returned && !op.reading.counts_returned;
     if (!answer.ok) op.trouble = answer.error;
     ask.hash = answer.hash;
@@ -101,18 +146,19 @@ void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult
 }
 
 /// Reads also try fallback nodes, because these receive the writes of a silent replica before it is marked down. At
-/// most as many are asked as there are replicas, or else a missing key would be looked for on every node.
+/// most as many are asked as there are replicas, or else a missing key would be looked for on every node. Those that
+/// fail or stay silent are not counted.
 bool QuorumRead::add_stand_in(Operation& op, const tables::Target& absent) {
     // A scan cannot use fallback nodes, because only replicas hold the whole range.
     if (op.strict || op.stage() != Stage::reading) return false;
     std::vector<NodeId> asked;
     std::uint32_t stand_ins = 0;
-    auto note = [&](const tables::Target& target) {
+    auto note = [&](const tables::Target& target, bool has_failed) {
         asked.push_back(target.node);
-        if (!target.owner()) ++stand_ins;
+        if (!target.owner() && !has_failed) ++stand_ins;
     };
-    for (const ReplicaRequest& ask : op.asks) note(ask.target);
-    for (const tables::Target& candidate : op.candidates) note(candidate);
+    for (const ReplicaRequest& ask : op.asks) note(ask.target, ask.is_silent || ask.state == ReplicaRequest::State::no);
+    for (const tables::Target& candidate : op.candidates) note(candidate, false);
     const Walk& walk = context_.catalogue.at(op.table).placement->walk(op.token);
     if (stand_ins >= walk.owners) return false;
     const tables::Target next =

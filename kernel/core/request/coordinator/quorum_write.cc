@@ -77,6 +77,11 @@ void QuorumWrite::replace_own_copy(const port::Turn& turn, Operation& op, const 
     ask_stand_in(turn, op, target);
 }
 
+void QuorumWrite::cover(const port::Turn& turn, Operation& op, tables::Target silent) {
+    const tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table != nullptr && op.quorum.awaits(datacentre_of(*table, silent))) ask_stand_in(turn, op, silent);
+}
+
 wire::WriteRequest QuorumWrite::to_message(const port::Turn& turn, const Operation& op,
                                            const tables::Target& target) const {
     wire::WriteRequest ask;

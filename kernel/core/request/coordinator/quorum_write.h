@@ -49,6 +49,8 @@ public:
     void send_unsent(const port::Turn& turn, Operation& op);
     /// Counts the failure of write_here() and asks a fallback node instead. Call this after write_to_others().
     void replace_own_copy(const port::Turn& turn, Operation& op, const Error& why);
+    /// Asks a fallback node in addition to `silent`, if the quorum depends on that node's data centre.
+    void cover(const port::Turn& turn, Operation& op, tables::Target silent);
     /// Waits until a write that this node has already applied, and that has no other replica, is durable. Returns the
     /// response if that is available at once.
     std::optional<LocalWriteResult> confirm(const port::Turn& turn, Operation& op, tables::ServedTable& table,

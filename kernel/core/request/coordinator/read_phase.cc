@@ -76,7 +76,8 @@ void ReadPhase::pass_by(const port::Turn& turn, Operation& op, ReplicaRequest& s
             turn, op, silent.target.node,
             LocalReadResult{false, fail(Code::unavailable, "a replica is not responding"), {}, true, 0});
     // Leaving the silent replica uncovered triggers a speculative read, which goes to the newly added fallback node.
-    silent.is_covered = !replicas_.add_stand_in(op, silent.target);
+    silent.is_covered = !replicas_.add_stand_in(op, silent.target) && op.candidates.empty();
+    advance(turn, op);
 }
 
 /// Acts on a finished quorum read. `entry` is the merged result, and `is_own` means that it equals this node's entry.

@@ -60,6 +60,7 @@ port::Failure Replies::failure_of(const Operation& op, const port::Rejection& wh
 /// Returns the quorum's counts, including the hints that this node will store when the write ends.
 port::Achieved Replies::achieved(const Operation& op) const {
     port::Achieved out = op.quorum.achieved();
+    out.degraded = op.reading.is_degraded;
     out.hints += static_cast<std::uint32_t>(writes_.without_write(op, false).size());
     return out;
 }
@@ -96,7 +97,8 @@ void Replies::send_written(const port::Turn& turn, const Operation& op) {
                  reply_context_);
     reply.item.context = reply_context_;
     reply.found = op.writing.found;
-    if (!op.without_values) reply.sum = op.writing.sum;
+    // A fallback node, or a replica that is being rebuilt, holds only a part of the counter.
+    if (op.writing.sum && !op.without_values && op.lookup.is_complete) reply.sum = op.writing.sum;
     reply.stored = true;
     op.target->reply(turn, op, reply);
 }

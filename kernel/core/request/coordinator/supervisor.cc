@@ -44,10 +44,11 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
     } else if (op.writing.send_at <= turn.now.steady) {
         op.writing.send_at = port::never;
         if (op.is_writing()) parts_.writes.send_unsent(turn, op);
+    } else if (ReplicaRequest* ask = ops_.next_silent(op);
+               ask != nullptr && ask->sent + silent_after <= turn.now.steady) {
+        pass_by_silent(turn, op, *ask);
     } else if (Operations::may_speculate(op)) {
         speculate(turn, op);
-    } else {
-        pass_by_silent(turn, op);
     }
     ops_.park(id);
 }
@@ -74,19 +75,21 @@ void Supervisor::speculate(const port::Turn& turn, Operation& op) {
     parts_.reads.speculate(turn, op, target);
 }
 
-/// Stops waiting for a node that is silent for `silent_after`, and sends the read or write to other replicas instead.
-void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op) {
-    ReplicaRequest* ask = ops_.next_silent(op);
-    if (ask == nullptr || turn.now.steady < ask->sent + silent_after) return;
-    if (op.is_writing()) {
-        op.waits.note(turn, ask->sent, wire::WaitCause::silent, ask->relay);
+/// Stops waiting for a node that is silent for `silent_after`, and sends the read or write to other nodes instead.
+void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRequest& ask) {
+    if (op.is_writing() && ask.relay.value != 0) {
+        op.waits.note(turn, ask.sent, wire::WaitCause::silent, ask.relay);
         return parts_.writes.bypass_relays(turn, op);
     }
-    ops_.note_unanswered(turn, op, *ask);
-    members_.data_path(ask->target.node, false, Duration{0}, turn.now);
-    if (op.stage() == Stage::reading) return parts_.reads.pass_by(turn, op, *ask);
-    ask->is_covered = true;
-    parts_.forwarder.ask_next_owner(turn, op);
+    ask.is_silent = true;
+    const NodeId node = ask.target.node;
+    if (op.is_writing() && !ops_.seems_gone(turn, node)) return;
+    ops_.note_unanswered(turn, op, ask);
+    if (node != context_.catalogue.self()) members_.data_path(node, false, Duration{0}, turn.now);
+    if (op.is_writing()) return parts_.writes.pass_by(turn, op, ask);
+    if (op.stage() == Stage::reading) return parts_.reads.pass_by(turn, op, ask);
+    ask.is_covered = true;
+    parts_.forwarder.pass_by(turn, op);
 }
 
 void Supervisor::lost(const port::Turn& turn, NodeId peer, TableProtocol* protocol) {

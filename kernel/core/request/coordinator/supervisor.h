@@ -34,7 +34,7 @@ public:
 
 private:
     void speculate(const port::Turn& turn, Operation& op);
-    void pass_by_silent(const port::Turn& turn, Operation& op);
+    void pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRequest& ask);
     void repeat_stage(const port::Turn& turn, base::SlotId was);
 
     const AdmissionContext& context_;

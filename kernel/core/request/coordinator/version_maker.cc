@@ -142,7 +142,8 @@ void VersionMaker::note_lookup(const port::Turn& turn, Operation& op, const tabl
     // version locally first, and switches to a new ID whenever it gains partitions.
     op.lookup.complete_through = context_.catalogue.is_read_here(table, op.token) ? dots_.last() : 0;
     op.lookup.past.reset();
-    if (context_.catalogue.answers_for(table, TokenRange{op.token, op.token}))
+    op.lookup.is_complete = context_.catalogue.answers_for(table, TokenRange{op.token, op.token});
+    if (op.lookup.is_complete)
         op.lookup.past = context_.past.proven(turn.now.steady, {op.table, context_.catalogue.partition_of(op.token)});
     op.lookup.seen_at = engine_.applied();
 }
@@ -192,7 +193,8 @@ port::Objection VersionMaker::admit_sibling(const Operation& op, const Reading& 
     if (reading.values >= context_.limits.siblings_refuse)
         return port::reject(Code::invalid_request, wire::Reason::too_many_siblings,
                             kit::text("the key has ", reading.values, " siblings, and the limit is ",
-                                      context_.limits.siblings_refuse, " (limits.siblings_refuse)", siblings_advice));
+                                      context_.limits.siblings_refuse, " (limits.siblings_refuse)", siblings_advice,
+                                      ", or call `replace` instead of `put` to overwrite all of them"));
     if (auto why = admit_size(reading, held.size() + op.value.size())) return why;
     if (is_crowded) siblings_warned_.add();
     return {};

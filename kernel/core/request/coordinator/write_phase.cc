@@ -37,7 +37,10 @@ void WritePhase::hear(const port::Turn& turn, NodeId from, const wire::WriteResp
 }
 
 void WritePhase::count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer) {
-    if (replicas_.count_response(turn, op, from, answer)) conclude(turn, op);
+    if (!replicas_.count_response(turn, op, from, answer)) return;
+    // The fallback node that was asked in place of a failed one may stay silent too.
+    if (!answer.ok) ops_.park(op.id);
+    conclude(turn, op);
 }
 
 void WritePhase::send_unsent(const port::Turn& turn, Operation& op) {
@@ -47,6 +50,11 @@ void WritePhase::send_unsent(const port::Turn& turn, Operation& op) {
 
 void WritePhase::bypass_relays(const port::Turn& turn, Operation& op) {
     replicas_.write_directly(turn, op, {});
+    conclude(turn, op);
+}
+
+void WritePhase::pass_by(const port::Turn& turn, Operation& op, const ReplicaRequest& silent) {
+    replicas_.cover(turn, op, silent.target);
     conclude(turn, op);
 }
 

@@ -27,6 +27,8 @@ public:
     void send_unsent(const port::Turn& turn, Operation& op);
     /// Sends the write directly to the replicas that have not responded through their relay in time.
     void bypass_relays(const port::Turn& turn, Operation& op);
+    /// Sends the write to a fallback node as well, because a node that the quorum is waiting for is silent.
+    void pass_by(const port::Turn& turn, Operation& op, const ReplicaRequest& silent);
 
 private:
     void conclude(const port::Turn& turn, Operation& op);

@@ -3,7 +3,7 @@
 package org.ashlar.client;
 
 final class Api {
-    static final int API_VERSION = 12;
+    static final int API_VERSION = 13;
     static final int ERROR_INVALID_REQUEST = 1;
     static final int ERROR_UNAVAILABLE = 2;
     static final int ERROR_TIMED_OUT = 3;
