@@ -120,11 +120,13 @@ def write_only_client_overwrites(t: Trial) -> None:
 
 @case(nodes=2)
 def overwrite_is_not_retried(t: Trial) -> None:
-    """A write without a causal context is retried only if the first attempt was certainly not applied, because the retry could replace what
-    others have written in between."""
+    """At nodes before API version 12, a write without a causal context is retried only if the first attempt was certainly not applied,
+    because the retry could replace what others have written in between."""
     def late(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
             {"status": 2, "key": "a", "error_code": 3, "detail": "scripted", "retry_safe": False, "may_have_landed": True}]) + b"\0")
+    everywhere(t, hello=[answer(api_version=11)])
+    t.ask("connect", **t.options)
     everywhere(t, **NO_READS, put=[in_turn(cut, error("UNAVAILABLE"), answer())], remove=[in_turn(cut, answer())],
                multi_put=[in_turn(cut, late, answer())])
     t.ask("put", key="a", value="new", fails="outcome_unknown")

@@ -419,7 +419,7 @@ def batch_of_large_values(t: Trial) -> None:
 @case(timeout_ms=30000)
 def batch_of_very_many_keys(t: Trial) -> None:
     """When a batch of 150,000 keys fails early, the error lists every key that was not sent."""
-    t.nodes[0].does(multi_get=[answer(), error("NO_SPACE")])
+    t.nodes[0].does(multi_get=[answer(), error("UNAVAILABLE")], multi_put=[answer(), error("NO_SPACE")])
     failure = t.ask("put_many", items=[[f"{at:06}", ""] for at in range(150_000)], fails="unavailable")
     expect(len(failure.get("failed") or []) == 149_000, f"the error names {len(failure.get('failed') or [])} keys")
 
@@ -440,13 +440,13 @@ def cancelled_batch_reports_what_was_written(t: Trial) -> None:
 
 @case()
 def batch_whose_reading_fails(t: Trial) -> None:
-    """A put_many reads first. The keys that it can read are written, and the error lists the others."""
+    """A put_many reads first. If the node rejects the read of a key as invalid, the error lists that key, and the others are written."""
     def partly(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\0" + arrival.result(items=[
-            {"status": 2, "key": item["key"], "error_code": 6, "detail": "scripted", "retry_safe": True} if item["key"] == b"bad" else item
+            {"status": 2, "key": item["key"], "error_code": 1, "detail": "scripted", "retry_safe": True} if item["key"] == b"bad" else item
             for item in arrival.node.standard(arrival)["items"]]) + b"\0")
     t.nodes[0].does(multi_get=[partly])
-    failure = t.ask("put_many", items=[["bad", "1"], ["fine", "2"]], fails="unavailable")
+    failure = t.ask("put_many", items=[["bad", "1"], ["fine", "2"]], fails="rejected")
     written = [item["key"].decode() for one in t.calls("multi_put") for item in one.request["items"]]
     expect(written == ["fine"] and failure.get("failed") == ["bad"], f"written are {written}, the error names {failure.get('failed')}")
 

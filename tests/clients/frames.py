@@ -33,9 +33,8 @@ UNUSED = {
     "ScanRequest.page": "sent for the second page: the case scan-survives-empty-and-lost-pages",
     "ScanRequest.purpose": "for the command, whose exports and removals by prefix are audited",
     "Consistency.strict": "for nodes before 0.3.0",
-    "Consistency.owners_only": "a setting of the table",
     "RequestOptions.sync": "a setting of the node",
-    "PutRequest.overwrite": "only who may not read: the case write-only-client-overwrites",
+    "PutRequest.overwrite": "sent only if the read before a put fails: the case write-overwrites-when-its-read-is-unavailable",
     "PutRequest.written_us": "for imports",
     "PutItem.overwrite": "as in PutRequest",
     "PutItem.written_us": "as in PutRequest",
@@ -61,8 +60,8 @@ def options(write: bool = False, **more: Any) -> Any:
     return t.RequestOptions(timeout_ms=0, request_id=ID if write else None, traceparent="00-trace-01", **more)
 
 
-def level(number: int, replicas: int | None = None) -> dict[str, Any]:
-    return {"consistency": t.Consistency(level=number, replicas=replicas)}
+def level(number: int, replicas: int | None = None, owners_only: bool | None = None) -> dict[str, Any]:
+    return {"consistency": t.Consistency(level=number, replicas=replicas, owners_only=owners_only)}
 
 
 WRITTEN: dict[str, Any] = {"table": "t", "key": b"cup", "value": b"tea"}
@@ -72,9 +71,10 @@ INCREMENT = bytes.fromhex("cd63726474010100010a")
 # Each sample has a command, the call and the request that it must produce, and the expected reply (... if that is not checked).
 SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
     ({"do": "get", "key": "cup"}, "get", t.GetRequest("t", b"cup", options()),
-     {"exists": True, "value": "tea", "written_ms": 1700000000000, "expires_ms": END // 1000}),
+     {"exists": True, "value": "tea", "written_ms": 1700000000000, "expires_ms": END // 1000, "degraded": True}),
     ({"do": "get", "key": "cup", "consistency": "quorum"}, "get", t.GetRequest("t", b"cup", options(**level(5))), ...),
     ({"do": "get", "key": "cup", "consistency": 2}, "get", t.GetRequest("t", b"cup", options(**level(1, 2))), ...),
+    ({"do": "get", "key": "cup", "consistency": "quorum", "owners_only": True}, "get", t.GetRequest("t", b"cup", options(**level(5, owners_only=True))), ...),
     ({"do": "save", "key": "cup", "value": "tea"}, "put",
      t.PutRequest(**WRITTEN, context=CONTEXT, ttl_s=0, options=options(True), expires_us=END), None),
     ({"do": "put", "key": "cup", "value": "tea"}, "put", t.PutRequest(**WRITTEN, context=CONTEXT, options=options(True)), None),
@@ -112,7 +112,7 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
       {"kind": "snapshot_end", "position": "position"}]),
     # A library sends `hello` and `ring` on its own initiative. Before comparing, the suite replaces the library's name in `hello` with
     # "client". It triggers `ring` by raising the node's epoch.
-    ({"do": "get", "key": "cup"}, "hello", t.HelloRequest("client", API_VERSION), ...),
+    ({"do": "get", "key": "cup"}, "hello", t.HelloRequest("client", API_VERSION, omit_newest_value=True), ...),
     ({"do": "get", "key": "cup"}, "ring", t.RingRequest(epoch=1, addresses=7), ...),
 ]
 # The values of response fields by name. Every other field, including future ones, gets a default value of its type.

@@ -17,6 +17,7 @@ import sys
 
 import cases_addresses  # noqa: F401
 import cases_answers  # noqa: F401
+import cases_availability  # noqa: F401
 import cases_certificates  # noqa: F401
 import cases_connections  # noqa: F401
 import cases_feeds  # noqa: F401

@@ -142,12 +142,12 @@ class Node:
                               "epoch": self.epoch, "entry_bytes_max": 10240, "batch_max": 1000, "page_max": 1000,
                               "partitioner": self.ring["partitioner"], "frame_bytes_max": 16 << 20},
             "ring": lambda: {"status": 1, "epoch": self.epoch, **self.ring},
-            "get": lambda: {"status": 1, **found, "achieved": achieved},
+            "get": lambda: {"status": 1, **found, "achieved": achieved, "degraded": False},
             "put": lambda: {"status": 1, "context": context, "achieved": achieved, **counted},
             "remove": lambda: {"status": 1, "context": context, "achieved": achieved, "found": True},
             "exists": lambda: {"status": 1, "found": True, "siblings": 1, "achieved": achieved},
             "put_if": lambda: {"status": 1, "stored": True, "context": context, "achieved": achieved},
-            "multi_get": lambda: {"status": 1, "items": [{"status": 1, "key": key, **found, "achieved": achieved}
+            "multi_get": lambda: {"status": 1, "items": [{"status": 1, "key": key, **found, "achieved": achieved, "degraded": False}
                                                          for key in request["keys"]]},
             "multi_put": lambda: {"status": 1, "items": [{"status": 1, "key": item["key"], "context": context, "achieved": achieved}
                                                          for item in request["items"]]},

@@ -141,7 +141,8 @@ class Program:
         if not line:
             self.reading[1].join(5)
             raise Failed(f"the program ended at {str(command)[:200]}: {' '.join(self.complaints)}")
-        answer: dict[str, Any] = json.loads(line)
+        # The items of watches and feeds may have `degraded`, which no case compares.
+        answer: dict[str, Any] = json.loads(line, object_hook=lambda one: {name: one[name] for name in one if name != "degraded" or "key" not in one})
         return answer
 
     def end(self) -> None:
