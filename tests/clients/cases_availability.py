@@ -42,7 +42,7 @@ def items_with(changes: dict[bytes, dict[str, Any]]) -> Step:
 def failure(code: str, landed: bool = False) -> dict[str, Any]:
     """Returns the fields of a batch item that has failed."""
     return {"status": 2, "error_code": contract.CONSTANTS["ERROR_" + code], "detail": "scripted", "retry_safe": not landed,
-            "may_have_landed": landed, "context": None}
+            "context": None, **({"may_have_landed": True} if landed else {})}
 
 
 @case(nodes=2)
@@ -164,7 +164,8 @@ def lost_overwrite_is_not_retried_at_older_nodes(t: Trial) -> None:
 def crdt_operation_needs_no_read(t: Trial) -> None:
     reads_get(t, error("UNAVAILABLE"))
     expect(t.ask(**INCREMENT) == 42, "the increment does not return the node's sum")
-    t.ask("operate", key="s", type="set", steps=[["add", "milk"]], table="other")
+    said = t.told({"do": "operate", "key": "s", "type": "set", "steps": [["add", "milk"]], "table": "other"})
+    expect("error" not in said, f"adding to a set gave {said}")  # The Java library has no sets, and skips this.
 
 
 @case()
