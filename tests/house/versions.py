@@ -24,11 +24,6 @@ RELEASED_PROTOCOLS: dict[Version, int] = {(0, 4, 0): 6, (0, 6, 0): 8, (0, 8, 0):
 # Matches a possible version, such as 0.9 or 0.9.2, unless it is part of a longer dotted number such as an IP address.
 NUMBER = re.compile(r"(?<![\d.])(\d+)\.(\d+)(?:\.(\d+))?(?!\.?\d)")
 OURS = re.compile(r"(?i)\b(ashlard?([-_](server|dev|client))?|release)[-_:\s`(\"]+v?$")
-OURS_IF_NEAR = re.compile(r"(?i)\b(version|before|since|(nodes?|members?|librar(y|ies)) (of|at))\s+$")
-OR_LATER = re.compile(r"\s+(or|and)\s+(later|newer)\b")
-# Software whose version numbers resemble ours. Such a number is ignored if the name directly precedes it, as in "Thrift 0.17.0".
-FOREIGN = re.compile(r"(?i)(\b(thrift|xxhash|yaml-cpp|uvloop|uvicorn|cachelib|esbuild|meson|boost|go|lz4|spdlog|zlib|zstd)[\s|`]+(>= ?)?|\w(@|==))$")
-EXCUSED = {("interfaces/kit/hash.h", "0.8.1")}  # This is a version of xxHash.
 
 # Matches disk format numbers, as in "format 800", "numbered 800", "format_with_rounds = 800" or "format_of(next) >= 800".
 FORMAT = re.compile(r"(?i)\b(?:formats?:?|numbered|(?!\w*(?:bytes|max)\b)\w*format\w*(?:\(\w*\))? ?[<>=]=?)\s+(\d[\d']{2,})\b")
@@ -56,20 +51,15 @@ def sources(root: pathlib.Path) -> Iterator[tuple[str, str]]:
 
 
 def is_ours(found: re.Match[str], build: Version) -> bool:
-    """Whether the number is a version of Ashlar, rather than the version of a plugin or dependency, or a decimal fraction."""
-    before = found.string[max(0, found.start() - 40):found.start()]
-    major, has_patch = int(found[1]), found[3] is not None
-    if FOREIGN.search(before):
-        return False
-    if OURS.search(before) or (has_patch and major == build[0]):
-        return True
-    is_near = major == build[0] or (has_patch and major == build[0] + 1)
-    return is_near and bool(OURS_IF_NEAR.search(before) or OR_LATER.match(found.string, found.end()))
+    """Whether a number above the build's is a version of Ashlar: it follows Ashlar's name, or the next release could have it."""
+    major, minor, patch = build
+    next_releases = (major, minor, patch + 1), (major, minor + 1, 0), (major + 1, 0, 0)
+    return parse(found[0]) in next_releases or bool(OURS.search(found.string, max(0, found.start() - 40), found.start()))
 
 
 def later_versions(name: str, text: str, build: Version) -> Iterator[str]:
     for found in NUMBER.finditer(text):
-        if parse(found[0]) > build and is_ours(found, build) and (name, found[0]) not in EXCUSED:
+        if parse(found[0]) > build and is_ours(found, build):
             yield f"{name}:{line(text, found.start())}: names version {found[0]}, but the build is {text_of(build)}"
 
 

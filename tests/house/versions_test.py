@@ -14,17 +14,25 @@ BUILD = (0, 8, 0)
 
 
 class VersionMentions(unittest.TestCase):
-    def test_mentions_of_a_version_later_than_the_build_are_reported(self) -> None:
-        for text in ('"Start them with 0.9.0 first"', "It needs 0.8.1.", "since 0.10.0", "ashlar-server_0.9.0_amd64.deb", "Ashlar 2.0", "v0.9.0",
-                     "nodes of 0.9", "release\n0.9", "all members at 1.0.0", "use 1.0.0 or later", "| 12 | 0.9.0 |"):
+    def reported(self, text: str, build: tuple[int, ...] = (1, 2, 3)) -> int:
+        return len(list(later_versions("page", text, build)))
+
+    def test_a_number_that_the_next_release_could_have_is_reported(self) -> None:
+        for text in '"Start them with 1.3.0 first"', "It needs 1.2.4.", "v1.3.0", "use 2.0.0 or later", "| 12 | 1.3.0 |":
             with self.subTest(text):
-                self.assertEqual(len(list(later_versions("page", text, BUILD))), 1)
+                self.assertEqual(self.reported(text), 1)
+        self.assertEqual([self.reported(text, BUILD) for text in ("0.8.1", "0.9.0", "1.0.0", "0.17.0")], [1, 1, 1, 0])
+
+    def test_any_later_version_that_follows_our_name_is_reported(self) -> None:
+        for text in "ashlar-server_1.10.0_amd64.deb", "Ashlar 2.0", "ashlard v1.7.1", "release\n1.9":
+            with self.subTest(text):
+                self.assertEqual(self.reported(text), 1)
 
     def test_earlier_versions_and_unrelated_numbers_are_not_reported(self) -> None:
-        for text in ("0.8.0 or later", "release 0.8", "0.6.0", "10.0.0.1:7311", "10.9.9.9", "0.9 times", "Thrift 0.17.0", "esbuild@0.28.2",
-                     "Python 3.9 or later", '"hash_ring", "1.0.0"', "libzmq 4.3.4 or later"):
+        for text in ("1.2.3 or later", "release 1.2", "Ashlar 0.16.0", "10.1.3.0:7311", "1.3.0.1", "1.3 times", "Kubernetes 1.35.0 to 1.35.3",
+                     "Kubernetes 1.29 or later", "<version>1.15.12</version>", "bzip2-1.2.6", "libzmq 4.3.4 or later"):
             with self.subTest(text):
-                self.assertEqual(list(later_versions("page", text, BUILD)), [])
+                self.assertEqual(self.reported(text), 0)
 
     def test_a_disk_format_number_of_a_later_version_is_reported(self) -> None:
         for text in ("what is numbered %d", "| u32 | format: %d once", "constexpr std::uint32_t format_with_more = %d;", "if (format >= %d)",
