@@ -32,11 +32,12 @@ class First {
       var store = new Ashlar.Client(new TBinaryProtocol(transport));
       var key = ByteBuffer.wrap(arguments[2].getBytes());
       var put = new PutRequest();
-      put.setTable("default").setKey(key).setValue(arguments[3].getBytes()).setOverwrite(true);
-      store.put(put);
+      put.setTable("default").setKey(key).setValue(arguments[3].getBytes());
+      store.replace(put);
       var get = new GetRequest();
       get.setTable("default").setKey(key);
-      for (var sibling : store.get(get).getValues()) System.out.println(new String(sibling.getValue()));
+      var found = store.get(get);
+      if (found.isSetValue()) System.out.println(new String(found.getValue()));
     } catch (StoreError failure) {
       System.out.println("rejected: " + failure.getError_code() + " " + failure.getDetail());
     }

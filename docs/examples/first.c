@@ -59,19 +59,15 @@ int main(int count, char** arguments) {
         g_object_new(ASHLAR_TYPE_ASHLAR_CLIENT, "input_protocol", protocol, "output_protocol", protocol, NULL);
 
     GByteArray *key = bytes_of(arguments[3]), *value = bytes_of(arguments[4]);
-    AshlarPutRequest* put =
-        g_object_new(ASHLAR_TYPE_PUT_REQUEST, "table", "default", "key", key, "value", value, "overwrite", TRUE, NULL);
+    AshlarPutRequest* put = g_object_new(ASHLAR_TYPE_PUT_REQUEST, "table", "default", "key", key, "value", value, NULL);
     AshlarGetRequest* get = g_object_new(ASHLAR_TYPE_GET_REQUEST, "table", "default", "key", key, NULL);
     // Each call needs a new response object.
     AshlarPutResponse* stored = g_object_new(ASHLAR_TYPE_PUT_RESPONSE, NULL);
     AshlarGetResponse* found = g_object_new(ASHLAR_TYPE_GET_RESPONSE, NULL);
     AshlarStoreError* failure = NULL;
-    if (thrift_transport_open(transport, &error) && ashlar_ashlar_client_put(store, &stored, put, &failure, &error) &&
+    if (thrift_transport_open(transport, &error) && ashlar_ashlar_client_replace(store, &stored, put, &failure, &error) &&
         ashlar_ashlar_client_get(store, &found, get, &failure, &error)) {
-        for (guint i = 0; i < found->values->len; ++i) {
-            AshlarVersionValue* sibling = g_ptr_array_index(found->values, i);
-            printf("%.*s\n", (int)sibling->value->len, (char*)sibling->value->data);
-        }
+        if (found->__isset_value) printf("%.*s\n", (int)found->value->len, (char*)found->value->data);
         return 0;
     }
     if (failure == NULL) {

@@ -37,20 +37,19 @@ int main(int count, char** arguments) {
 
     AshlarClient store(std::make_shared<TBinaryProtocol>(transport));
     try {
-        PutRequest put;
+        PutRequest put;  // an optional field, such as context, is sent only if it was set by its setter
         put.__set_table("default");
         put.__set_key(key);
         put.__set_value(value);
-        put.__set_overwrite(true);  // an optional field is sent only if it was set by its setter
         PutResponse stored;
-        store.put(stored, put);
+        store.replace(stored, put);
 
         GetRequest get;
         get.__set_table("default");
         get.__set_key(key);
         GetResponse found;
         store.get(found, get);
-        for (const auto& sibling : found.values) std::cout << sibling.value << '\n';
+        if (found.__isset.value) std::cout << found.value << '\n';
     } catch (const StoreError& failure) {
         std::cout << "rejected: " << failure.error_code << ' ' << failure.detail << '\n';
     }

@@ -32,9 +32,10 @@ $socket->setHandle($stream ?: throw new TTransportException("cannot connect to $
 
 $store = new AshlarClient(new TBinaryProtocol(new TFramedTransport($socket)));
 try {
-    $store->put(new PutRequest(['table' => 'default', 'key' => $key, 'value' => $value, 'overwrite' => true]));
-    foreach ($store->get(new GetRequest(['table' => 'default', 'key' => $key]))->values as $sibling) {
-        echo $sibling->value, "\n";
+    $store->replace(new PutRequest(['table' => 'default', 'key' => $key, 'value' => $value]));
+    $found = $store->get(new GetRequest(['table' => 'default', 'key' => $key]));
+    if ($found->value !== null) {
+        echo $found->value, "\n";
     }
 } catch (StoreError $failure) {
     echo "rejected: $failure->error_code $failure->detail\n";

@@ -24,9 +24,9 @@ $transport->open();
 
 my $store = AshlarThrift::AshlarClient->new(Thrift::BinaryProtocol->new($transport));
 eval {
-    $store->put(AshlarThrift::PutRequest->new({table => 'default', key => $key, value => $value, overwrite => 1}));
+    $store->replace(AshlarThrift::PutRequest->new({table => 'default', key => $key, value => $value}));
     my $found = $store->get(AshlarThrift::GetRequest->new({table => 'default', key => $key}));
-    print $_->{value}, "\n" for @{$found->{values}};
+    print $found->{value}, "\n" if defined $found->{value};
     1;
 } or do {
     my $failure = $@;

@@ -20,8 +20,9 @@ transport.open
 
 store = AshlarThrift::Ashlar::Client.new(Thrift::BinaryProtocol.new(transport))
 begin
-  store.put(AshlarThrift::PutRequest.new(table: 'default', key: key, value: value, overwrite: true))
-  store.get(AshlarThrift::GetRequest.new(table: 'default', key: key)).values.each { |sibling| puts sibling.value }
+  store.replace(AshlarThrift::PutRequest.new(table: 'default', key: key, value: value))
+  found = store.get(AshlarThrift::GetRequest.new(table: 'default', key: key))
+  puts found.value unless found.value.nil?
 rescue AshlarThrift::StoreError => failure
   puts "rejected: #{failure.error_code} #{failure.detail}"
 end

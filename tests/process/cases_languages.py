@@ -1,11 +1,12 @@
 """The programs in docs/examples, which connect over TLS with Thrift's own library in each language.
 
-Each puts a value with `overwrite` and prints all values that it reads back. docs/client_author.md gives the generator's options.
+Each writes with `replace` and prints the `value` that it reads back. docs/client_author.md gives the generator's options.
 `tools/setup languages` installs what the programs need.
 """
 
 import glob
 import os
+import pathlib
 import re
 import shutil
 import ssl
@@ -99,13 +100,15 @@ class Languages(unittest.TestCase):
         with open(os.path.join(PROGRAMS, program), encoding="utf-8") as text:
             source = text.read()
         self.build(folder, program, compile_it, source, environment)
-        # Run the program at least twice, so that a put without `overwrite` would show up as a sibling.
+        # Run the program at least twice, so that a blind put would show up as a sibling.
         for number, host in enumerate(["127.0.0.1", *self.right_hosts]):
             value = "%04d " % number * 20000  # The value spans several TLS records.
             before = self.asked(self.right)
             done = start(self.right, host, value)
             self.assertEqual((done.returncode, done.stdout), (0, value + "\n"), (host, done.stderr[-3000:]))
             self.assertGreater(self.asked(self.right), before)
+        with Store(self.right.client_port, tls=self.right.tls) as store:
+            self.assertEqual(store.exists(ExistsRequest(table="default", key=name.encode())).siblings, 1)
         for daemon, host in self.wrong:
             before = self.asked(daemon)
             done = start(daemon, host)
@@ -155,6 +158,21 @@ class Languages(unittest.TestCase):
     def test_the_ruby_example_connects_only_to_a_verified_node(self):
         self.check("Ruby", "ruby", "first.rb", ["ruby", "-I.", "first.rb"],
                    needs=["ruby", "/usr/lib/*/rubygems-integration/*/gems/thrift-*"])
+
+
+@unittest.skipUnless(shutil.which("thrift"), "the Thrift compiler is not installed")
+class Generators(unittest.TestCase):
+    def test_every_language_that_the_api_names_gets_the_call_replace(self):
+        with open(CONTRACT, encoding="utf-8") as text:
+            languages = re.findall(r"^namespace (\w+)", text.read(), re.MULTILINE)
+        self.assertIn("go", languages)
+        for language in languages:
+            with self.subTest(language), Workspace() as workspace:
+                done = subprocess.run(["thrift", "--gen", language, "-out", workspace.path, CONTRACT], capture_output=True, text=True,
+                                      timeout=PATIENCE_S, check=False)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                code = b"".join(path.read_bytes() for path in pathlib.Path(workspace.path).rglob("*") if path.is_file())
+                self.assertTrue(re.search(rb"""["']replace["']""", code), "the generated code does not name the call")
 
 
 if __name__ == "__main__":

@@ -92,7 +92,7 @@ class EachCall(WithUsers):
             "exists": (ExistsRequest(**key), ["read"]), "multi_get": (MultiGetRequest(table="default", keys=[b"k"]), ["read"]),
             "scan": (ScanRequest(table="default"), ["read"]), "put": (PutRequest(value=b"v", **key), ["write"]),
             "remove": (RemoveRequest(**key), ["write"]), "multi_put": (MultiPutRequest(table="default", items=[]), ["write"]),
-            "put_if": (PutIfRequest(value=b"v", expected=b"", **key), []),
+            "replace": (PutRequest(value=b"v", **key), ["write"]), "put_if": (PutIfRequest(value=b"v", expected=b"", **key), []),
             "increment": (IncrementRequest(table="seats", key=b"n", amount=1), []),
             "wait_for_write": (WaitRequest(**key), ["read"]), "changes": (ChangesRequest(table="default"), ["read"]),
             "settle": (SettleRequest(table="seats", key=b"k", request_id=b"r" * 16), ["write"])}
