@@ -1,6 +1,6 @@
 """Autoscaling and the upgrade from the chart of 0.15.0, under the real control plane of Kubernetes. See cases_kubernetes.py.
 
-The upgrade also needs `tools/released latest`.
+The upgrade also needs `tools/released 0.15.0`.
 """
 
 import glob
@@ -76,7 +76,7 @@ class Wave(Autoscaled):
 
     def test_a_release_of_0_15_is_upgraded_under_load_and_follows_a_wave_while_the_autoscaler_is_killed(self):
         if not os.path.exists(daemon_of(RELEASED_BUILD)):
-            raise unittest.SkipTest("0.15.0 is not built: run tools/released latest")
+            raise unittest.SkipTest("0.15.0 is not built: run tools/released 0.15.0")
         client = self.create_certificates()
         self.install("--set", "tls.secretName=nodes,zones.enabled=true", path=chart.released(self.machines.workspace.path, "0.15.0"))
         self.assertIn(b"ashlard 0.15.0", self.ashlar("status").stdout)

@@ -4,20 +4,19 @@ tools/released builds the released programs. These cases use the last release, u
 another one. The other cases_mixed_*.py files use earlier releases, and test the features that those releases lack.
 
 The current lsm engine migrates a directory to a format that releases up to 0.15.0 refuse. Cases that downgrade a node with its data
-therefore give the current programs the lsm module of 0.15.0 (see Mixed.keep_disk_format).
+to such a release therefore give the current programs the lsm module of 0.15.0 (see Mixed.keep_disk_format).
 """
 
 import contextlib
 import json
 import os
-import pathlib
 import shutil
+import subprocess
 import sys
 import threading
 import unittest
 import uuid
 
-import conversion
 from cases_crdt import increment
 from cases_feed import caught_up, fill
 from cases_mirror import into
@@ -25,11 +24,11 @@ from cases_tls_nodes import keys
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
 from followers import exported, ok
-from harness import BUILD, PATIENCE_S, READY, ROOT, UNHURRIED, Cli, Workspace, command_of, daemon_of, plugin_directory, wait_until
+from harness import BUILD, PATIENCE_S, READY, ROOT, Cli, Workspace, command_of, daemon_of, plugin_directory, wait_until
 from http_api import Api, new_request_id, succeed
-from lsm_files import SMALL_FILES, sstables, start_migrating
 from patient_client import Client
-from traffic import ALL, TWO, Traffic, lost, make_sure, missing, value_of
+from seats import Seats
+from traffic import ALL, TWO, Traffic, lost, missing, value_of
 
 sys.path.append(os.path.join(ROOT, "clients", "python"))
 import ashlar  # noqa: E402
@@ -37,7 +36,7 @@ import ashlar  # noqa: E402
 SOURCES = ("tools/released",)  # Listed so that tests/passed.py runs these cases again when another release becomes the latest.
 LATEST = os.path.join(ROOT, "build-released-latest")
 OLD = os.path.abspath(os.environ.get("ASHLAR_RELEASED", LATEST))
-V0_15 = LATEST
+V0_15 = os.path.join(ROOT, "build-released-0.15.0")
 V0_11 = os.path.join(ROOT, "build-released-0.11.0")
 V0_8 = os.path.join(ROOT, "build-released-0.8.0")
 V0_6 = os.path.join(ROOT, "build-released-0.6.0")
@@ -71,7 +70,10 @@ class Mixed(unittest.TestCase):
         return self.old if build == OLD else build
 
     def keep_disk_format(self, cluster):
-        """Makes the current programs use the lsm module of 0.15.0, whose files every earlier release can read. Call it before run_by()."""
+        """Makes the current programs write files that the old release can read. Call it before run_by(). The last release reads the current
+        format, and the earlier ones read the files of the lsm module of 0.15.0."""
+        if self.old == LATEST:
+            return
         self.need(V0_15)
         for daemon in cluster.daemons:
             daemon.lsm_of = V0_15
@@ -361,82 +363,6 @@ class Upgrade(Mixed):
         cluster.wait_settled()
 
 
-class Migration(Mixed):
-    """The current nodes run their own lsm module here, and so migrate the SSTables of the old release."""
-
-    long = True
-    old = V0_15
-
-    def test_a_rolling_upgrade_under_load_migrates_every_node_and_fails_no_request(self):
-        cluster = self.cluster(OLD, OLD, OLD, **SMALL_FILES, **UNHURRIED)
-        # Repair could hide a loss in the other tables, but nothing can restore the keys of `single`.
-        tables = {"default": 3000, "single": 3000, "tiny": 20, "dropped": 500, "empty": 0}
-        stored = {table: [b"%s-%04d" % (table.encode(), number) for number in range(count)] for table, count in tables.items()}
-        for table in list(tables)[1:]:
-            self.create(cluster, table, "--replicas", "1" if table == "single" else "3")
-        with cluster.store(0) as store:
-            for table, written in stored.items():
-                conversion.fill(store, written, table, ALL)
-            for table in "default", "single":
-                for key in stored[table][:20]:
-                    make_sure(store.remove, RemoveRequest(table=table, key=key, options=ALL))
-                del stored[table][:20]
-        ok(Cli(cluster.daemons[0]), "table", "drop", "dropped", "--yes")
-        del stored["dropped"]
-        wait_until("SSTables at every node", lambda: all(map(sstables, cluster.daemons)))
-
-        endpoints = [daemon.endpoint for daemon in cluster.daemons]
-        traffic = Traffic([lambda at=at: contextlib.closing(Client(endpoints[at:] + endpoints[:at])) for at in range(3)], "upgrade", pause_s=0.01)
-        try:
-            for number, daemon in enumerate(cluster.daemons):
-                if number == 1:
-                    daemon.kill()
-                else:
-                    self.assertEqual(daemon.terminate(), 0)
-                self.assertTrue(sstables(daemon))  # Their number depends on how far compaction has come.
-                daemon.run_by(NEW)
-                start_migrating(self, daemon)
-                cluster.wait_settled()
-                count = len(traffic.acknowledged)
-                wait_until("more writes", lambda: len(traffic.acknowledged) > count + 50 or traffic.errors)
-        finally:
-            traffic.join()
-        self.assertEqual(traffic.errors[:5], [])
-        stored["default"] += traffic.acknowledged
-        with cluster.store(0) as store:
-            for table, written in stored.items():
-                self.assertEqual(lost(store, written, ALL, table)[:5], [], table)
-                self.assertEqual(int(ok(Cli(cluster.daemons[0]), "scan", "-t", table, "--count", "--level", "all")), len(written), table)
-        self.equal(cluster)
-
-    def test_the_old_release_refuses_a_migrated_directory_without_changing_it_and_can_replace_the_node(self):
-        cluster = self.cluster(OLD, OLD, OLD, cluster__replace_dead_node_after="2 s", **SMALL_FILES, **UNHURRIED)
-        daemon, written = cluster.daemons[0], [b"key-%04d" % number for number in range(1000)]
-        self.fill(cluster, written)
-        self.assertEqual(daemon.terminate(), 0)
-        daemon.run_by(NEW)
-        start_migrating(self, daemon)
-        cluster.wait_settled()
-        self.assertEqual(daemon.terminate(), 0)
-
-        def files():
-            return {path: path.read_bytes() for path in pathlib.Path(daemon.data).rglob("*") if path.is_file() and path.name != "lock"}
-
-        before = files()
-        daemon.run_by(self.old)
-        code, said = daemon.refuses()
-        self.assertEqual(code, 1, said)
-        self.assertRegex(said, "has format 1600, .*: use Ashlar 0.16.0 or later")
-        after = files()
-        self.assertEqual([path for path in before.keys() | after.keys() if before.get(path) != after.get(path)], [])
-
-        shutil.rmtree(daemon.data)
-        daemon.start()
-        cluster.wait_settled()
-        with cluster.store(0) as store:
-            wait_until("all keys at all three nodes", lambda: not missing(store, written, ALL))
-
-
 class TlsAndFeeds(Mixed):
     """The old release must be 0.11.0 or later."""
 
@@ -579,6 +505,65 @@ class Mirrors(Mixed):
                     ok(Cli(east), *line.split(), "-t", table)
                     ok(Cli(east, build=build), "follow", table, *into(west), "--until-caught-up")
                     self.assertEqual(exported(Cli(west), table), exported(Cli(east), table))
+
+
+class OneReplicaLeft(Mixed):
+    """Two of a key's three replicas are down, in a cluster of six nodes."""
+
+    long = True
+    release = "b1125b2d"  # 0.16.0 is the last release whose libraries state API version 12.
+    released_get = """
+import sys, ashlar
+try:
+    sys.stdout.buffer.write(ashlar.connect(sys.argv[2:], timeout=5).table("default").get(sys.argv[1]).value)
+except ashlar.Unavailable:
+    sys.stdout.buffer.write(b"unavailable")
+"""
+
+    def store_key(self, cluster):
+        """Stores a key of which the first node is no replica, and returns the numbers of its replicas."""
+        replicas_of = Seats(cluster, "default").owners
+        self.key = next(key for key in (b"cup-%d" % number for number in range(100)) if 0 not in replicas_of(key))
+        self.fill(cluster, [self.key])
+        return replicas_of(self.key)
+
+    def kill(self, cluster, numbers):
+        for number in numbers:
+            cluster.kill(number)
+        running = [number for number in range(len(cluster)) if number not in numbers]
+        wait_until("them to be down", lambda: all(cluster.standing(at, of).state == "down" for at in running for of in numbers))
+
+    def get(self, cluster, number, api_version):
+        with cluster.store(number) as store:
+            store.hello(HelloRequest(api_version=api_version))
+            return store.get(GetRequest(table="default", key=self.key, options=QUORUM))
+
+    def assert_degraded(self, read):
+        self.assertEqual((read.value, read.degraded, read.achieved.owners), (value_of(self.key), True, 1))
+
+    def test_released_clients_get_no_degraded_read_from_current_nodes(self):
+        def released_get():
+            return subprocess.run([sys.executable, "-B", "-c", self.released_get, self.key, cluster.daemons[0].endpoint],
+                                  cwd=cluster.workspace.path, stdout=subprocess.PIPE, timeout=PATIENCE_S, check=True).stdout
+
+        cluster = self.cluster(*[NEW] * 6)
+        library = subprocess.run(["git", "-C", ROOT, "archive", self.release + ":clients/python", "ashlar"], stdout=subprocess.PIPE, check=True)
+        subprocess.run(["tar", "-x", "-C", cluster.workspace.path], input=library.stdout, check=True)
+        survivor, *others = self.store_key(cluster)
+        self.assertEqual(released_get(), value_of(self.key))
+        self.kill(cluster, others)
+        self.assertEqual(released_get(), b"unavailable")
+        for number in 0, survivor:
+            with self.assertRaises(StoreError) as raised:
+                self.get(cluster, number, 12)
+            self.assertEqual(raised.exception.error_code, constants.ERROR_UNAVAILABLE)
+        for api_version in constants.API_VERSION, None:
+            self.assert_degraded(self.get(cluster, 0, api_version))
+
+    def test_a_current_node_serves_a_degraded_read_from_released_nodes(self):
+        cluster = self.cluster(NEW, *[OLD] * 5)
+        self.kill(cluster, self.store_key(cluster)[1:])
+        self.assert_degraded(self.get(cluster, 0, constants.API_VERSION))
 
 
 class Writer(threading.Thread):

@@ -1,11 +1,11 @@
-"""Current nodes in a cluster with older releases: 0.11.0, 0.8.0 and 0.6.0, each of which lacks some features, and 0.2.0, which is
-rejected. See cases_mixed.py."""
+"""Current nodes in a cluster with older releases: 0.15.0, 0.11.0, 0.8.0 and 0.6.0, each of which lacks some features, and 0.2.0, which
+is rejected. See cases_mixed.py."""
 
 import os
 
 import cases_mixed
 import seats
-from cases_mixed import NEW, OLD, SMALL, V0_6, V0_8, V0_11, Mixed, load_tests  # noqa: F401
+from cases_mixed import NEW, OLD, SMALL, V0_6, V0_8, V0_11, V0_15, Mixed, load_tests  # noqa: F401
 from cases_tls_nodes import SecureCluster, UnderLoad, keys
 from cases_tokens import id_of, status_with
 from client import *  # noqa: F403
@@ -13,6 +13,50 @@ from harness import ROOT, Cli, Workspace, wait_until
 from traffic import ALL, TWO, missing, value_of
 
 TOO_OLD = os.path.join(ROOT, "build-released-0.2.0")
+
+
+class ServingBeside015(cases_mixed.Serving):
+    old = V0_15
+
+
+class TokensBeside015(cases_mixed.ClientTokens):
+    old = V0_15
+
+
+class HintsBeside015(cases_mixed.Hints):
+    old = V0_15
+
+
+class RebuildBeside015(cases_mixed.Rebuild):
+    old = V0_15
+
+
+class RebalancingBeside015(cases_mixed.Rebalancing):
+    old = V0_15
+
+
+class UpgradeFrom015(cases_mixed.Upgrade):
+    old = V0_15
+
+
+class TlsAndFeedsBeside015(cases_mixed.TlsAndFeeds):
+    old = V0_15
+
+
+class ForwardingBeside015(cases_mixed.Forwarding):
+    old = V0_15
+
+
+class HttpApiBeside015(cases_mixed.HttpApi):
+    old = V0_15
+
+
+class MirrorsBeside015(cases_mixed.Mirrors):
+    old = V0_15
+
+
+class UpgradeOfAllTablesFrom015(cases_mixed.UpgradeOfAllTables):
+    old = V0_15
 
 
 class ServingBeside011(cases_mixed.Serving):

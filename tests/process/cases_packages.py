@@ -24,7 +24,7 @@ from traffic import ALL, Traffic, missing
 
 WANTED = os.environ.get("ASHLAR_PACKAGES", "no")
 CONFIGURATION = "/etc/ashlar/ashlar.yaml"
-LSM_OF_0_15 = os.path.join(ROOT, "build-released-latest", "plugins", LSM_MODULE)
+LSM_OF_0_15 = os.path.join(ROOT, "build-released-0.15.0", "plugins", LSM_MODULE)
 
 
 def load_tests(_loader, cases, _pattern):

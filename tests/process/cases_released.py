@@ -117,6 +117,10 @@ class FirstReleasedData(Released):
     def unpack(self, name):
         unpack(name, self.workspace, os.path.join(DATA, self.commit))
 
+    def start(self, *daemons):
+        """Starts nodes with the lsm engine on the release's directories."""
+        start_migrating(self, *daemons)
+
     def one_node(self, name, **settings):
         self.unpack("one-node")
         folder = self.workspace.file("one-node")
@@ -128,7 +132,7 @@ class FirstReleasedData(Released):
         if name == "rocksdb":
             daemon.start()
         else:
-            start_migrating(self, daemon)
+            self.start(daemon)
         self.whole(daemon, tables)
         self.assertEqual(daemon.terminate(), 0)
         self.assertNotIn(MIGRATED, daemon.start().log())
@@ -168,9 +172,9 @@ class FirstReleasedData(Released):
         self.assertEqual(len(tables), self.playground_tables)
 
         cluster = Cluster(self.workspace, 3, "playground")
-        start_migrating(self, *cluster.daemons[:2])
+        self.start(*cluster.daemons[:2])
         wait_until("the hints of before", lambda: cluster.hints_owed_by(0, 1) > 0)
-        start_migrating(self, cluster.daemons[2])
+        self.start(cluster.daemons[2])
         cluster.wait_settled()
         for daemon in cluster.daemons:
             self.whole(daemon, tables)
@@ -204,7 +208,7 @@ class SecondReleasedData(FirstReleasedData):
         joining.run_by(BUILD)
         self.workspace.daemons.append(joining)
         cluster.daemons.append(joining)
-        start_migrating(self, *cluster.daemons)
+        self.start(*cluster.daemons)
         ashlar = Cli(cluster.daemons[0])
 
         def status():
@@ -275,7 +279,7 @@ class ReleasedBackups(Released):
 
 class NewerData(unittest.TestCase):
     def test_a_file_in_a_newer_format_is_refused_and_the_error_names_the_required_version(self):
-        """The test writes the format number 9900, which stands for release 0.99.0, into each kind of file of a migrated directory."""
+        """The test writes the format number 990000, which stands for release 99.0.0, into each kind of file of a migrated directory."""
         with Workspace() as workspace:
             unpack("one-node", workspace)
             migrated = workspace.daemon(node__name="solo", cluster__name="kept", node__data_directory=workspace.file("one-node/clean"))
@@ -287,15 +291,15 @@ class NewerData(unittest.TestCase):
                     path = sorted(glob.glob(os.path.join(data, name)))[-1]
                     with open(path, "r+b") as file:
                         content = bytearray(file.read())
-                        content[place:place + 4] = (9900).to_bytes(4, "little")
+                        content[place:place + 4] = (990000).to_bytes(4, "little")
                         content[place - 1] ^= 1 if place < 0 else 0  # In an SSTable's footer, a newer format would also have another checksum.
                         file.seek(0)
                         file.write(content)
                     daemon = workspace.daemon("newer", node__name="solo", cluster__name="kept", node__data_directory=data)
                     code, said = daemon.refuses()
                     self.assertEqual(code, 1)
-                    self.assertRegex(said, r"has format 9900, but this version supports only formats up to \d+: "
-                                           "use Ashlar 0.99.0 or later")
+                    self.assertRegex(said, r"has format 990000, but this version supports only formats up to \d+: "
+                                           "use Ashlar 99.0.0 or later")
                     shutil.rmtree(data)
 
 

@@ -1,4 +1,4 @@
-"""The data of 0.8.0, 0.11.0 and 0.15.0 keeps its serial tables, key groups, table settings, permissions and tokens (see
+"""The data of 0.8.0, 0.11.0, 0.15.0 and 0.16.0 keeps its serial tables, key groups, table settings, permissions and tokens (see
 cases_released.py)."""
 
 import json
@@ -14,10 +14,8 @@ from cases_tokens import id_of, made_up, status_with
 from client import *  # noqa: F403
 from conversion import plugins_with
 from harness import Cli
+from lsm_files import FORMAT, MIGRATED, engine_format
 from seats import Seats
-
-TOKEN_IDS = {"clean": "36c16410985443dc", "killed": "2f87a0648f6de16a", "rocksdb": "254e84bd016e6600"}  # For each directory in one-node.tar.xz of 0.15.0.
-PLAYGROUND_TOKEN_EXPIRES_S = 1830146577  # The token in three-nodes.tar.xz of 0.15.0 is valid until the end of 2027.
 
 
 class DataOf08(cases_released.SecondReleasedData):
@@ -106,13 +104,15 @@ class DataOf015(DataOf011):
 
     commit = "0906df07"
     node_tables = 14
+    token_ids = {"clean": "36c16410985443dc", "killed": "2f87a0648f6de16a", "rocksdb": "254e84bd016e6600"}  # For each directory in one-node.tar.xz.
+    token_expires_s = 1830146577  # The token in three-nodes.tar.xz is valid until the end of 2027.
 
     def check_node(self, daemon, prefix, tables):
         super().check_node(daemon, prefix, tables)
         cli = Cli(daemon)
         # The archive has only the hash of this token, so the test cannot present it.
         token, = cli.json("token", "list")[1]["tokens"]
-        self.assertEqual((token["id"], token["user"]), (TOKEN_IDS[os.path.basename(prefix)], "shop"))
+        self.assertEqual((token["id"], token["user"]), (self.token_ids[os.path.basename(prefix)], "shop"))
 
         tiny = ["t_tiny%d" % number for number in range(1, 6)]
         self.assertEqual([len(tables[name]) for name in tiny], [1] * 5)
@@ -132,9 +132,24 @@ class DataOf015(DataOf011):
         self.assertEqual(cluster.terminate(2), 0)
         third = cluster.daemons[2].start(ASHLAR_LISTEN_API="127.0.0.1:0")
         cluster.wait_settled()
-        self.assertEqual(status_with(secret, third), 200 if time.time() < PLAYGROUND_TOKEN_EXPIRES_S else 401)
+        self.assertEqual(status_with(secret, third), 200 if time.time() < self.token_expires_s else 401)
         self.assertEqual(status_with(made_up(1), third), 401)
         super().check_playground(cluster, tables)
+
+
+class DataOf016(DataOf015):
+    """Tests the data that release 0.16.0 wrote."""
+
+    commit = "b1125b2d"
+    token_ids = {"clean": "f6b699d2a73745bc", "killed": "0805ce28246ec54f", "rocksdb": "ac2697442c3d8119"}
+    token_expires_s = 1830601214
+
+    def start(self, *daemons):
+        for daemon in daemons:
+            self.assertEqual(engine_format(daemon), FORMAT, daemon.name)
+            daemon.launch()
+        for daemon in daemons:
+            self.assertNotIn(MIGRATED, daemon.wait_ready().log())
 
 
 class BackupOf08(cases_released.Released):
@@ -154,6 +169,10 @@ class BackupOf011(BackupOf08):
 
 class BackupOf015(BackupOf08):
     commit = "0906df07"
+
+
+class BackupOf016(BackupOf08):
+    commit = "b1125b2d"
 
 
 class Alone:

@@ -11,7 +11,7 @@ import yaml
 from harness import PATIENCE_S, ROOT
 
 CHART = os.path.join(ROOT, "packaging", "helm", "ashlar")
-RELEASED = {"0.12.0": "73a422bf", "0.15.0": "0906df07"}
+RELEASED = {"0.12.0": "73a422bf", "0.15.0": "0906df07", "0.16.0": "b1125b2d"}
 HELM = shutil.which("helm") or shutil.which("helm", path=os.path.join(ROOT, "build-helm", "bin"))
 
 

@@ -1,7 +1,7 @@
 """Runs the containers of the Helm chart without a container engine.
 
 A container is a process in network, mount, host name and process namespaces of its own, its volumes are directories, and a hosts file is the
-cluster's DNS. The programs are those of the build, or of `tools/released latest` for an image of 0.15.0. The image's entrypoint is left out.
+cluster's DNS. The programs are those of the build, or of `tools/released 0.15.0` for an image of 0.15.0. The image's entrypoint is left out.
 """
 
 import contextlib
@@ -20,7 +20,7 @@ from network import Network, inside
 
 SETTINGS = {"limits.request_timeout": SLOWEST_ANSWER, "partitioner.equal_partitions.partitions": 64}
 HOSTS_BYTES = 4096
-RELEASED_BUILD = os.path.join(ROOT, "build-released-latest")
+RELEASED_BUILD = os.path.join(ROOT, "build-released-0.15.0")
 
 
 class Container:

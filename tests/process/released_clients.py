@@ -26,7 +26,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 Release = collections.namedtuple("Release", "commit libraries")
 RELEASES = {"0.11.0": Release("eb5c532a", ("python", "python asyncio", "node", "go")),
-            "0.15.0": Release("0906df07", ("python", "python asyncio", "node", "go", "java"))}
+            "0.15.0": Release("0906df07", ("python", "python asyncio", "node", "go", "java")),
+            "0.16.0": Release("b1125b2d", ("python", "python asyncio", "node", "go", "java"))}
 
 # The modules that test the libraries. A release need not have all of them.
 MODULES = ("cases_caches", "cases_client_clocks", "cases_client_packages", "cases_cpp_client", "cases_express", "cases_java", "cases_libraries",

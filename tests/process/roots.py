@@ -16,7 +16,7 @@ import subprocess
 from harness import PATIENCE_S, READY, ROOT, clean_environment, wait_until
 
 PACKAGES = os.path.join(ROOT, "build-packages")
-RELEASED_VERSION = "0.15.0"
+RELEASED_VERSION = "0.15.0"  # The last release with the package ashlar-libs, which an upgrade must replace.
 RELEASED = os.path.join(PACKAGES, "released-" + RELEASED_VERSION)
 BASE = os.path.join(PACKAGES, "root")
 NEWER = os.path.join(PACKAGES, "root-debian-13")
@@ -109,15 +109,15 @@ def layer(name):
 
 
 def pack_released():
-    """Packages the last release, which tools/released has configured, with that release's own packaging files."""
+    """Packages the release from which the tests upgrade, which tools/released has configured, with that release's own packaging files."""
     if os.path.exists(RELEASED):
         return
-    out, build = RELEASED + ".part", os.path.join(ROOT, "build-released-latest")
+    out, build = RELEASED + ".part", os.path.join(ROOT, "build-released-" + RELEASED_VERSION)
     tree, source = out + "/tree", out + "/ashlar-" + RELEASED_VERSION
     shutil.rmtree(out, ignore_errors=True)
     run("meson", "configure", build, "-Drocksdb=disabled")
     run("ninja", "-C", build, "demo", "packaging/client/libashlar-client.a")
-    shutil.copytree(os.path.join(ROOT, "build-released-sources", "latest"), tree, symlinks=True)
+    shutil.copytree(os.path.join(ROOT, "build-released-sources", RELEASED_VERSION), tree, symlinks=True)
     for words in ["init"], ["add", "."], ["-c", "user.name=Test", "-c", "user.email=test@example.com", "commit", "--message", "Release"]:
         run("git", "-C", tree, *words)
     run(tree + "/packaging/layout.py", source, RELEASED_VERSION, build)
