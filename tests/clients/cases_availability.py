@@ -201,7 +201,8 @@ def degraded_entry_says_so(t: Trial) -> None:
     """The node's flag decides. A node before API version 13 sends none, and its read is degraded if too few replicas responded."""
     for flag, owners, degraded in ((False, 2, False), (True, 1, True), (True, 2, True), (False, 1, False), (None, 1, True), (None, 2, False)):
         for values in ([value("tea")], []):
-            fields = {"degraded": flag, "values": values, "achieved": {"answered": 2, "owners": owners, "needed": 2, "replicas": 3, "epoch": 1}}
+            fields: dict[str, Any] = {"degraded": flag, "values": values,
+                                      "achieved": {"answered": 2, "owners": owners, "needed": 2, "replicas": 3, "epoch": 1}}
             t.nodes[0].does(get=[answer(**fields)], multi_get=[items_with({b"a": fields})])
             said = [one.get("degraded") for one in (t.ask("get", key="a"), *t.ask("get_many", keys=["a", "healthy"]))]
             expect(said == [degraded, degraded, False], f"with {fields}, `degraded` of a get and of a batch with a healthy key is {said}")

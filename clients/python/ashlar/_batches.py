@@ -4,11 +4,11 @@ from __future__ import annotations
 from typing import Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
 
 from . import _api as api, _codec as codec
-from ._calls import Calls, is_crowded, reading
+from ._calls import Calls, is_crowded, is_degraded, reading
 from ._codec import Fields, flag, text
 from ._entry import Entry, key_text
-from ._rules import ELSEWHERE, LATER, OVERWRITE, READ, WRITE, Limits, Steps, Try, new_id
-from ._values import Consistency, Key, Ttl, key_bytes, ttl_fields
+from ._rules import ELSEWHERE, LATER, NO_QUORUM, OVERWRITE, READ, WRITE, Limits, Steps, Try, new_id
+from ._values import Key, Quorum, Ttl, key_bytes, ttl_fields
 from .errors import NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, reason_of_older_node, rejection
 
 V = TypeVar("V")
@@ -80,13 +80,15 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
             break
         again, pause = [], 0.0
         # Whether it is safe to retry an item that may already have been applied.
-        safe = calls.serial or not (kind == OVERWRITE or calls.core.latest_wins.get(calls.table))
+        safe = not calls.core.risk_of_retry(calls.table, kind)
         for place, item in zip(part, good[batch.items]):
             if item.get(batch.status) == api.STATUS_OK:
                 found[place] = item
                 failed.pop(place, None)
                 continue
             passing, failed[place] = item_error(item, batch, bool(request.landed) or isinstance(failed.get(place), OutcomeUnknown))
+            if limits.is_optional and failed[place].code in NO_QUORUM:
+                continue
             if passing and (safe or not isinstance(failed[place], OutcomeUnknown)):
                 again.append(place)
                 pause = max(pause, (item.get(batch.after) or 0) / 1000)
@@ -102,35 +104,36 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
     return found, failed
 
 
-def get_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[List[Entry[V]]]:
+def get_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], quorum: Optional[Quorum]) -> Steps[List[Entry[V]]]:
     wanted = [(raw, len(raw).to_bytes(4, "big") + raw) for raw in map(key_bytes, keys)]
-    found, failed = yield from parts(calls, MULTI_GET, wanted, calls.limits(timeout, consistency))
+    found, failed = yield from parts(calls, MULTI_GET, wanted, calls.limits(timeout, quorum))
     if failed:
         raise summary({wanted[place][0]: why for place, why in failed.items()}, len(wanted))
-    return [Entry(calls, key, found[place].get(api.MULTI_GET_ITEM_VALUES) or [], found[place].get(api.MULTI_GET_ITEM_CONTEXT, b""))
+    return [Entry(calls, key, found[place].get(api.MULTI_GET_ITEM_VALUES) or [], found[place].get(api.MULTI_GET_ITEM_CONTEXT, b""),
+                  is_degraded(found[place].get(api.MULTI_GET_ITEM_DEGRADED), found[place].get(api.MULTI_GET_ITEM_ACHIEVED)))
             for place, (key, _) in enumerate(wanted)]
 
 
-def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Optional[Tuple[Dict[int, bytes], Dict[int, AshlarError]]]]:
-    """Reads the causal contexts of the keys. Returns the encoded context fields and the errors, both keyed by the index of the key. Returns
-    None for a serial table, where a context would make the write conditional."""
+def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Tuple[Dict[int, bytes], Dict[int, AshlarError]]]:
+    """Reads the causal contexts of the keys. Returns the encoded context fields, and the errors that would fail the write too, both keyed
+    by the index of the key. A key that has neither must be overwritten, as in a serial table, where a context would be a condition."""
     if keys:
         yield from calls.ready(keys[0][0], limits)
-    if calls.serial:
-        return None
-    read, unread = yield from parts(calls, MULTI_GET, keys, limits)
-    return {place: text(api.PUT_ITEM_CONTEXT, one.get(api.MULTI_GET_ITEM_CONTEXT, b"")) for place, one in read.items()}, unread
+    found = None if calls.serial else (yield from calls.before(lambda short: parts(calls, MULTI_GET, keys, short), limits))
+    read, unread = found or ({}, {})
+    return ({place: text(api.PUT_ITEM_CONTEXT, one.get(api.MULTI_GET_ITEM_CONTEXT, b"")) for place, one in read.items()},
+            {place: why for place, why in unread.items() if not isinstance(why, (Unavailable, NotAuthorized))})
 
 
-def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
+def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], quorum: Optional[Quorum]) -> Steps[None]:
     pairs: Iterable[Tuple[Key, V]] = items.items() if isinstance(items, Mapping) else items
     data = {key_bytes(key): calls.dump(value) for key, value in pairs}
-    limits, encoded_ttl = calls.limits(timeout, consistency), ttl_fields(ttl, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
-    failed = yield from put_all(calls, data, encoded_ttl, limits, timeout, consistency)
+    limits, encoded_ttl = calls.limits(timeout, quorum), ttl_fields(ttl, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
+    failed = yield from put_all(calls, data, encoded_ttl, limits, timeout, quorum)
     crowded = {key: data[key] for key, why in failed.items() if is_crowded(why)}
     if crowded:
         try:
-            again = yield from put_all(calls, crowded, encoded_ttl, calls.limits(timeout, consistency), timeout, consistency)
+            again = yield from put_all(calls, crowded, encoded_ttl, calls.limits(timeout, quorum), timeout, quorum)
         except AshlarError as why:
             again = dict.fromkeys(crowded, why)
         failed = {**{key: one for key, one in failed.items() if key not in crowded}, **again}
@@ -139,18 +142,19 @@ def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Opti
 
 
 def put_all(calls: Calls[V], data: Dict[bytes, bytes], encoded_ttl: bytes, limits: Limits, timeout: Optional[float],
-            consistency: Optional[Consistency]) -> Steps[Dict[bytes, AshlarError]]:
+            quorum: Optional[Quorum]) -> Steps[Dict[bytes, AshlarError]]:
     """Reads the causal contexts of the keys and replaces the versions that were found. Returns the keys that failed, with their errors."""
     keys = [(key, len(key).to_bytes(4, "big") + key) for key in data]
-    read = yield from calls.before(contexts(calls, keys, limits))
-    replaces, unread = read or (dict.fromkeys(range(len(keys)), flag(api.PUT_ITEM_OVERWRITE, True)), {})
-    wanted = [(key, b"".join((text(api.PUT_ITEM_KEY, key), text(api.PUT_ITEM_VALUE, data[key]), replaces[place], encoded_ttl, b"\0")))
-              for place, (key, _) in enumerate(keys) if place in replaces]
-    _, unwritten = yield from parts(calls, MULTI_PUT if read else MULTI_PUT._replace(kind=OVERWRITE), wanted, calls.limits(timeout, consistency))
+    read, unread = yield from contexts(calls, keys, limits)
+    overwrite = flag(api.PUT_ITEM_OVERWRITE, True)
+    wanted = [(key, b"".join((text(api.PUT_ITEM_KEY, key), text(api.PUT_ITEM_VALUE, data[key]), read.get(place, overwrite), encoded_ttl, b"\0")))
+              for place, (key, _) in enumerate(keys) if place not in unread]
+    batch = MULTI_PUT if len(read) == len(wanted) else MULTI_PUT._replace(kind=OVERWRITE)
+    _, unwritten = yield from parts(calls, batch, wanted, calls.limits(timeout, quorum))
     return {**{keys[place][0]: why for place, why in unread.items()}, **{wanted[place][0]: why for place, why in unwritten.items()}}
 
 
-def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], consistency: Optional[Consistency],
+def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], quorum: Optional[Quorum],
                 skips_missing: bool = True) -> Steps[int]:
     """Removes the keys one by one, each with the full timeout, and returns how many existed."""
     wanted = list(dict.fromkeys(map(key_bytes, keys)))
@@ -158,7 +162,7 @@ def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], 
     removed = 0
     for place, key in enumerate(wanted):
         try:
-            removed += yield from calls.remove(key, timeout, consistency, skips_missing)
+            removed += yield from calls.remove(key, timeout, quorum, skips_missing)
         except NotAuthorized as why:  # Permissions apply to the whole table, so the remaining keys would be denied too.
             failed.update(dict.fromkeys(wanted[place:], why))
             break

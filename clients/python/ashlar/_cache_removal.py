@@ -16,7 +16,7 @@ from ._lists import Cursor, range_of
 from ._rules import Steps
 from ._values import ttl_fields
 from .blocking import Table
-from .errors import NO_SPACE, AshlarError, Rejected
+from .errors import NO_SPACE, AshlarError, Rejected, Unavailable
 
 EXPIRED = 1  # seconds until every node has let the values expire
 FEW = 100    # Up to this many entries are removed one by one, which is faster than waiting for them to expire.
@@ -72,9 +72,9 @@ def remove_prefix(table: Table[bytes], prefix: str) -> None:
 def remove_keys(table: Table[bytes], keys: Sequence[str]) -> None:
     try:
         entries = table.get_many(dict.fromkeys(keys)) if len(keys) > FEW else None
-    except Rejected:  # One invalid key must not keep the others from being removed.
+    except (Rejected, Unavailable):  # One invalid or unreadable key must not keep the others from being removed.
         entries = None
-    if entries is None:
+    if entries is None or any(one.degraded and not one.exists for one in entries):
         table._run(remove_many(table._calls, keys, None, None, skips_missing=False))
     else:
         table._run(Removal(table._calls).remove_many([one for one in entries if one.exists]))

@@ -12,8 +12,8 @@ from ._contention import Contender
 from ._entry import NOT_YET, VALUE, Entry
 from ._nodes import PATIENCE
 from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try, new_id
-from ._values import (ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, Ttl, both_ways, duration, key_bytes, level, merged, nothing, seconds_left,
-                      step, ttl_fields, ttl_seconds, varint)
+from ._values import (ANY_MERGE, INHERITED, MARK, READ_LEVELS, Key, Path, Quorum, Ttl, both_ways, duration, key_bytes, level, merged, nothing,
+                      seconds_left, step, ttl_fields, ttl_seconds, varint)
 from .errors import (CONFLICT, INVALID_REQUEST, NO_SPACE, NOT_AUTHORIZED, UNSUPPORTED, AshlarError, KeyTaken, NotAuthorized, OutcomeUnknown, Rejected,
                      SiblingsError, Unavailable)
 
@@ -54,17 +54,18 @@ PUT_IF = Replacing(b"put_if", api.PUT_IF_REQUEST_KEY, api.PUT_IF_REQUEST_VALUE, 
 
 class Calls(Generic[V]):
     def __init__(self, core: Core, table: str, values: Any, merge: Union[ANY_MERGE, Literal["latest"], None], timeout: Optional[float],
-                 consistency: Optional[Consistency]) -> None:
+                 quorum: Optional[Quorum]) -> None:
         if not (merge is None or merge == "latest" or callable(merge)):
             raise Rejected("merge= must be \"latest\" or a function that merges a list of siblings into one value")
         self.core, self.table, self.merge = core, table, merge
         self.dump, self.load = both_ways(values)
         self._name = text(TABLE, table.encode())
-        self._timeout, self._level = checked(core.timeout if timeout is None else timeout), level(consistency)
+        self.quorum = quorum or INHERITED
+        self._timeout, self._level = checked(core.timeout if timeout is None else timeout), level(*self.quorum)
         self._share = max(self._timeout / 4, PATIENCE)
 
-    def limits(self, timeout: Optional[float], consistency: Optional[Consistency]) -> Limits:
-        asked = self._level if consistency is None else level(consistency)
+    def limits(self, timeout: Optional[float], quorum: Optional[Quorum]) -> Limits:
+        asked = self._level if quorum is None or quorum == INHERITED else level(*quorum.within(self.quorum))
         if timeout is None:
             return Limits(self.core.clock() + self._timeout, self._share, asked)
         return Limits(self.core.clock() + checked(timeout), max(timeout / 4, PATIENCE), asked)
@@ -110,24 +111,37 @@ class Calls(Generic[V]):
             self.core.latest_wins[self.table] = bool(wins)
         if bool(good.get(api.GET_RESPONSE_SERIAL)) != self.serial:
             (self.core.serial.add if good.get(api.GET_RESPONSE_SERIAL) else self.core.serial.discard)(self.table)
-        return Entry(self, key, good.get(api.GET_RESPONSE_VALUES) or [], good.get(api.GET_RESPONSE_CONTEXT, b""))
+        return Entry(self, key, good.get(api.GET_RESPONSE_VALUES) or [], good.get(api.GET_RESPONSE_CONTEXT, b""),
+                     is_degraded(good.get(api.GET_RESPONSE_DEGRADED), good.get(api.GET_RESPONSE_ACHIEVED)))
 
     def read_context(self, key: bytes, limits: Limits) -> Steps[Entry[V]]:
         """Reads the causal context and the metadata of a key, without its values."""
         return self.read(key, limits, WITHOUT_VALUES)
 
-    def ready(self, key: bytes, limits: Limits) -> Steps[None]:
+    def learn_kind(self, key: bytes, limits: Limits) -> Steps[None]:
         """Reads the key if this client has never read from the table. Only a read reveals the table's kind (serial or last_write_wins),
         which decides how a write is sent and retried."""
         if self.table not in self.core.latest_wins:
             yield from self.read_context(key, limits)
 
-    def before(self, read: Steps[R]) -> Steps[Optional[R]]:
-        """Runs the read that precedes a put or a remove. Returns None if the client has no read permission; the write must then overwrite."""
+    def ready(self, key: bytes, limits: Limits) -> Steps[None]:
+        """Tries to learn the table's kind before a write, which goes ahead even if the read fails."""
+        if self.table not in self.core.latest_wins:
+            yield from self.before(lambda short: self.read_context(key, short), limits)
+
+    def before(self, read: Callable[[Limits], Steps[R]], limits: Limits) -> Steps[Optional[R]]:
+        """Runs the read that precedes a write, within half of the remaining time. Returns None if the read is unavailable or not
+        permitted, because the write may still succeed."""
         if self.core.unread and self.core.unread.get(self.table, 0.0) > self.core.clock():
             return None
+        if not self.core.mapped:  # The search for a node that responds may take the whole time, since the write needs one too.
+            yield from self.core.first_ring(limits, False)
         try:
-            return (yield from read)
+            return (yield from read(Limits((self.core.clock() + limits.end) / 2, limits.share, limits.level, limits.first, is_optional=True)))
+        except Unavailable:
+            if self.core.closed:
+                raise
+            return None
         except NotAuthorized:
             self.core.unread[self.table] = self.core.clock() + UNREAD
             return None
@@ -135,7 +149,7 @@ class Calls(Generic[V]):
     def to_replace(self, key: bytes, limits: Limits) -> Steps[Optional[Entry[V]]]:
         """Reads the entry that a put or a remove will replace, or returns None if the write should overwrite unconditionally. A serial
         table needs no read: its overwrites are safe to retry, and a context would make the write conditional."""
-        entry = None if self.serial else (yield from self.before(self.read_context(key, limits)))
+        entry = None if self.serial else (yield from self.before(lambda short: self.read_context(key, short), limits))
         return None if self.serial else entry
 
     def send(self, request: Try, key: bytes, limits: Limits) -> Steps[Fields]:
@@ -163,8 +177,8 @@ class Calls(Generic[V]):
             error.expires_in = seconds_left(good.get(api.SETTLE_RESPONSE_EXPIRES_IN_MS))
         return bool(good.get(api.SETTLE_RESPONSE_STORED))
 
-    def get(self, key: Key, touch: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
-        raw, limits = key_bytes(key), self.limits(timeout, consistency)
+    def get(self, key: Key, touch: Optional[Ttl], timeout: Optional[float], quorum: Optional[Quorum]) -> Steps[Entry[V]]:
+        raw, limits = key_bytes(key), self.limits(timeout, quorum)
         entry = yield from (self.read(raw, limits) if touch is None else self.touch(raw, duration("touch", touch), limits))
         if len(entry._versions) > 1:
             entry.value  # Evaluating the property merges the siblings or raises SiblingsError.
@@ -213,7 +227,8 @@ class Calls(Generic[V]):
 
     def replace(self, entry: Entry[V], data: bytes, ttl: Optional[float], limits: Limits) -> Steps[None]:
         request = self.replacing(PUT, entry, data, ttl)
-        yield from self.ready(entry.key_bytes, limits)
+        # The first value of a key cannot be saved safely without knowing whether the table is serial.
+        yield from (self.ready if entry.exists else self.learn_kind)(entry.key_bytes, limits)
         if self.serial:  # A plain put with an empty context would overwrite any value written since the read.
             if not (yield from self.replace_if_unchanged(entry, data, ttl, limits)):
                 raise Rejected("nothing was written, because the key has changed since the entry was read: read it again, or use update()", CONFLICT)
@@ -221,8 +236,8 @@ class Calls(Generic[V]):
         good = yield from self.send(request, entry.key_bytes, limits)
         entry._saved(data, good.get(api.PUT_RESPONSE_CONTEXT, b""), ttl)
 
-    def put(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
-        data, limits = self.dump(value), self.limits(timeout, consistency)
+    def put(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], quorum: Optional[Quorum]) -> Steps[None]:
+        data, limits = self.dump(value), self.limits(timeout, quorum)
         encoded_ttl = ttl_fields(ttl, PUT.ttl, PUT.ttl_ms)
         raw = key_bytes(key)
         try:
@@ -244,14 +259,14 @@ class Calls(Generic[V]):
         if entry._calls.core is not self.core or entry._calls.table != self.table:
             raise Rejected(f"the entry was not read from table {self.table!r} of this store: use put() to copy a value")
 
-    def save(self, entry: Entry[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
+    def save(self, entry: Entry[V], ttl: Optional[Ttl], timeout: Optional[float], quorum: Optional[Quorum]) -> Steps[None]:
         self.check_origin(entry)
-        yield from self.write(entry, self.encoded(entry), ttl, self.limits(timeout, consistency))
+        yield from self.write(entry, self.encoded(entry), ttl, self.limits(timeout, quorum))
 
     def save_if_unchanged(self, entry: Entry[V], ttl: Optional[Ttl], timeout: Optional[float],
-                          consistency: Optional[Consistency]) -> Steps[bool]:
+                          quorum: Optional[Quorum]) -> Steps[bool]:
         self.check_origin(entry)
-        data, limits = self.encoded(entry), self.limits(timeout, consistency)
+        data, limits = self.encoded(entry), self.limits(timeout, quorum)
         return (yield from self.write_with_expiry(entry, ttl, lambda seconds: self.replace_if_unchanged(entry, data, seconds, limits)))
 
     def replace_if_unchanged(self, entry: Entry[V], data: bytes, ttl: Optional[float], limits: Limits, only_serial: bool = False) -> Steps[bool]:
@@ -269,8 +284,8 @@ class Calls(Generic[V]):
         return stored
 
     def update(self, key: Key, change: Change, ttl: Optional[Ttl], timeout: Optional[float],
-               consistency: Optional[Consistency]) -> Steps[Entry[V]]:
-        limits = self.limits(timeout, consistency)
+               quorum: Optional[Quorum]) -> Steps[Entry[V]]:
+        limits = self.limits(timeout, quorum)
         contender, last_start = Contender(self.core.contention, (self.table, key_bytes(key))), limits.end - TIME_MIN
         try:
             while not self.serial or contender.queued or (yield from contender.queue_up(last_start)):
@@ -310,34 +325,39 @@ class Calls(Generic[V]):
             raise Rejected(f"{call} requires a serial table, and {self.table!r} is not one: "
                            "create one with `ashlar table create NAME --resolver serial`", UNSUPPORTED, reason=api.REASON_NOT_SERIAL_TABLE)
 
-    def create(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
-        data, limits, entry = self.dump(value), self.limits(timeout, consistency), Entry(self, key_bytes(key), [], b"")
+    def create(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], quorum: Optional[Quorum]) -> Steps[Entry[V]]:
+        data, limits, entry = self.dump(value), self.limits(timeout, quorum), Entry(self, key_bytes(key), [], b"")
         yield from self.only_serial("create", entry.key_bytes, limits)
         if not (yield from self.replace_if_unchanged(entry, data, None if ttl is None else ttl_seconds(ttl), limits, only_serial=True)):
             raise KeyTaken("the key already exists, so nothing was written", CONFLICT)
         return entry
 
-    def remove(self, what: Union[Key, Entry[V]], timeout: Optional[float], consistency: Optional[Consistency],
+    def remove(self, what: Union[Key, Entry[V]], timeout: Optional[float], quorum: Optional[Quorum],
                skips_missing: bool = False) -> Steps[bool]:
-        limits = self.limits(timeout, consistency)
+        limits = self.limits(timeout, quorum)
         if isinstance(what, Entry):
             self.check_origin(what)
             entry = what
         else:
             found = yield from self.to_replace(key_bytes(what), limits)
-            if found is None:
+            if found is None or found.degraded and not found.exists:  # A degraded read is no proof that there is nothing to remove.
                 return (yield from self.remove_unread(key_bytes(what), limits))
-            # A node whose clock is fast reports a live value as expired, but the context of the read still covers that value.
-            if not found.exists and not skips_missing and found._context:
-                try:
-                    yield from self.remove_read(found, limits)
-                except AshlarError as why:
-                    if not is_write_refused(why):
-                        raise
+            if not found.exists and not skips_missing:
+                yield from self.remove_missing(found, limits)
             entry = found
         if not entry._versions:
             return False
         return (yield from self.remove_read(entry, limits))
+
+    def remove_missing(self, entry: Entry[V], limits: Limits) -> Steps[None]:
+        """Removes a key that seems to be missing. A node whose clock is fast reports a live value as expired, but the context of the read
+        still covers that value."""
+        try:
+            if entry._context:
+                yield from self.remove_read(entry, limits)
+        except AshlarError as why:
+            if not is_write_refused(why):
+                raise
 
     def remove_read(self, entry: Entry[V], limits: Limits) -> Steps[bool]:
         yield from self.ready(entry.key_bytes, limits)
@@ -380,7 +400,9 @@ class Calls(Generic[V]):
         try:
             return int((yield from self.merged("counter", key, path, limits, WRITE)))
         except AshlarError as why:
-            raise OutcomeUnknown(f"the counter was changed, but its new value could not be read: {why.args[0]}", why.code, why.tries, why.reason) from why
+            cause = "" if isinstance(why, OutcomeUnknown) else f": {why.args[0]}"  # That message would cast doubt on the increment.
+            raise OutcomeUnknown(f"the increment was stored and must not be repeated, but the counter's new value could not be read{cause}",
+                                 why.code, why.tries, why.reason) from why
 
     def merged(self, kind: str, key: Key, path: Path, limits: Limits, end_of: int = READ) -> Steps[Any]:
         """Reads a CRDT, or a field of a CRDT map. Pass WRITE as `end_of` if this read follows a write in the same call. Cancelling the read
@@ -401,6 +423,13 @@ class Calls(Generic[V]):
         return self.load(key_bytes(field)) if kind == "register" and field is not None else field
 
 
+def is_degraded(flagged: Optional[bool], achieved: Optional[Fields]) -> bool:
+    """Whether fallback nodes made up the quorum of a read. Nodes before API version 13 send no flag."""
+    if flagged is not None or not achieved:
+        return bool(flagged)
+    return bool(achieved.get(api.ACHIEVED_OWNERS, 0) < achieved.get(api.ACHIEVED_NEEDED, 0))
+
+
 def is_crowded(why: AshlarError) -> bool:
     """Whether a write was rejected because the key has too many siblings. It can succeed after a new read, because it then replaces those
     siblings."""
@@ -415,7 +444,7 @@ def is_write_refused(why: AshlarError) -> bool:
 
 def reading(limits: Limits) -> Limits:
     """Returns the limits for a read. The consistency level `any` exists only for writes, so a read uses `one` instead."""
-    return limits._replace(level=ONE) if limits.level == ANY else limits
+    return limits._replace(level=READ_LEVELS[limits.level]) if limits.level in READ_LEVELS else limits
 
 
 def checked(timeout: float) -> float:

@@ -164,7 +164,7 @@ def save_changes(request: Request) -> Steps[Optional[Found]]:
     if stored:
         # Check whether another request has moved the session to a new ID meanwhile. The write has succeeded, so errors are ignored.
         with contextlib.suppress(AshlarError):
-            entry = yield from sessions.calls.get(request.name, None, None, None)
+            entry = yield from sessions.get(request.name)
     if entry.value and entry.value.get("ended"):
         yield from request.forward(entry.value)
         return None

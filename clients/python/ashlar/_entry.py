@@ -32,12 +32,15 @@ class Origin(Protocol[V]):
 
 
 class Entry(Generic[V]):
-    """A key and its value. It carries the causal context of the read, so `table.save(entry)` replaces exactly the version that was read."""
+    """A key and its value. It carries the causal context of the read, so `table.save(entry)` replaces exactly the version that was read.
 
-    __slots__ = ("key_bytes", "_calls", "_context", "_versions", "_value", "_stored")
+    `degraded` is true if fallback nodes made up the quorum of the read, which may then have missed a write or a removal."""
 
-    def __init__(self, calls: Origin[V], key: bytes, versions: List[Dict[int, Any]], context: bytes) -> None:
+    __slots__ = ("key_bytes", "degraded", "_calls", "_context", "_versions", "_value", "_stored")
+
+    def __init__(self, calls: Origin[V], key: bytes, versions: List[Dict[int, Any]], context: bytes, degraded: bool = False) -> None:
         self.key_bytes, self._calls, self._versions, self._context = key, calls, versions, context
+        self.degraded = degraded
         self._value: Any = NOT_YET
         self._stored = len(versions)  # the number of versions that were read, including equal ones
         if len(versions) > 1:  # A retried write may have been stored twice, so equal values are deduplicated.

@@ -9,7 +9,7 @@ from ._calls import Calls
 from ._codec import Fields, flag, i32, text
 from ._entry import Entry, key_text
 from ._rules import Steps, Try
-from ._values import Consistency, level
+from ._values import Quorum, level
 from ._waits import PAUSE_MAX, WAIT, Backoff, LongPolls
 from .errors import UNSUPPORTED, Rejected
 
@@ -64,13 +64,14 @@ class Feed(Generic[V]):
     stays valid if a run is interrupted at any step."""
 
     def __init__(self, calls: Calls[V], since: Optional[bytes], share: Share, from_now: bool, follow: bool, timeout: Optional[float],
-                 consistency: Optional[Consistency]) -> None:
+                 quorum: Quorum) -> None:
         if since is not None and not (isinstance(since, (bytes, bytearray, memoryview)) and since):
             raise Rejected("since must be the non-empty bytes of an event's position, or None to begin with a snapshot")
         self.calls, self.share, self.from_now, self.follow = calls, share_fields(share), from_now, follow
         self.position = None if since is None else bytes(since)
-        inherited = calls._level if calls._level in (QUORUM, LOCAL_QUORUM) else b""  # A change feed supports only these two consistency levels.
-        self.level = inherited if consistency is None else level(consistency)
+        of_table = level(calls.quorum.consistency)
+        inherited = of_table if of_table in (QUORUM, LOCAL_QUORUM) else b""  # A change feed supports only these two consistency levels.
+        self.level = inherited if quorum.consistency is None else level(quorum.consistency)  # A feed always counts only replicas.
         # Keep the requests in this data centre unless the level is explicitly quorum. The table's default may be local_quorum, and a feed
         # position issued at that level is valid only in its own data centre.
         self.polls, self.backoff = LongPolls(calls, timeout, None, stays_local=self.level != QUORUM), Backoff()

@@ -11,7 +11,7 @@ from ._calls import Calls, reading
 from ._codec import flag, i32, text
 from ._entry import Entry
 from ._rules import Steps, Try
-from ._values import Consistency, Key, key_bytes
+from ._values import Key, Quorum, key_bytes
 from .errors import AshlarError, Rejected
 
 V = TypeVar("V")
@@ -51,12 +51,12 @@ def range_of(prefix: Key, from_key: Optional[Key], to_key: Optional[Key], revers
 class Cursor(Generic[V]):
     """The progress of a scan. Each page gets the full timeout."""
 
-    def __init__(self, calls: Calls[V], keys: Range, limit: Optional[int], timeout: Optional[float], consistency: Optional[Consistency],
+    def __init__(self, calls: Calls[V], keys: Range, limit: Optional[int], timeout: Optional[float], quorum: Optional[Quorum],
                  keys_only: bool = False) -> None:
         if limit is not None and not (isinstance(limit, int) and limit > 0):
             raise Rejected(f"limit must be a positive integer, not {limit!r}")
         self.calls, self.keys, self.left, self.keys_only = calls, keys, limit, keys_only
-        self.timeout, self.consistency = timeout, consistency
+        self.timeout, self.quorum = timeout, quorum
         self.place, self.ended = b"", keys.below is not None and keys.below <= keys.first
         self.sifts = False  # whether the node returns keys outside the range, as older nodes do
 
@@ -70,7 +70,7 @@ class Cursor(Generic[V]):
                            flag(api.SCAN_REQUEST_REVERSE, True) if keys.reverse else b"",
                            flag(api.SCAN_REQUEST_KEYS_ONLY, True) if self.keys_only else b""))
         ends = (text(api.SCAN_REQUEST_FROM_KEY, keys.first) if keys.first else b"") + (text(api.SCAN_REQUEST_TO_KEY, keys.below) if keys.below else b"")
-        limits = reading(calls.limits(self.timeout, self.consistency))
+        limits = reading(calls.limits(self.timeout, self.quorum))
         if not calls.core.mapped:
             yield from calls.core.first_ring(limits, False)  # The ring says which tables have key groups.
         group = calls.core.ring.group_of_prefix(calls.table, keys.prefix)
@@ -112,7 +112,7 @@ def remove_all(cursor: Cursor[V]) -> Steps[int]:
     try:
         while not cursor.ended:
             for entry in (yield from cursor.scan()):
-                removed += yield from calls.remove_read(entry, calls.limits(cursor.timeout, cursor.consistency))
+                removed += yield from calls.remove_read(entry, calls.limits(cursor.timeout, cursor.quorum))
     except AshlarError as why:
         if removed:
             why.args = (f"{removed} keys were removed before the call failed; call it again to remove the rest: {why.args[0]}",)

@@ -95,7 +95,7 @@ class Place:
 
     @staticmethod
     def check_level(table: Table, options: Fields) -> None:
-        level = options.get(api.REQUEST_OPTIONS_CONSISTENCY, {}).get(api.CONSISTENCY_LEVEL, api.LEVEL_QUORUM)
+        level = options.get(api.REQUEST_OPTIONS_CONSISTENCY, {}).get(api.CONSISTENCY_LEVEL) or api.LEVEL_QUORUM
         if table.resolver == "serial" and level != api.LEVEL_QUORUM:
             raise Refused(INVALID_REQUEST, "a serial table needs a majority for every request: leave out the consistency level, or use quorum",
                           api.REASON_QUORUM_REQUIRED)

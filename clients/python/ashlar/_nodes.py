@@ -125,10 +125,13 @@ class Nodes:
             # It is normal for one of a name's addresses to have no node, as when localhost also resolves to ::1, so that is not a warning.
             log.log(logging.INFO if node in self.names and node not in self.known else logging.WARNING, "node %s is failing: %s", node, why)
 
-    def opening(self, node: str) -> float:
-        """Returns how many seconds a call waits for a connection to the node. The connection attempt continues after the call has moved on."""
-        if not self.far or not self.known or node in self.known:
+    def opening(self, node: str, share: float = NEVER) -> float:
+        """Returns how many seconds a call waits for a connection to the node, if an attempt has `share` seconds. The connection attempt
+        continues after the call has moved on."""
+        if not self.far or node in self.known:
             return NEVER
+        if not self.known:  # One seed has been silent. The others divide the time of two attempts, so that one call can try them all.
+            return max(2 * share / max(len(self.seeds) - 1, 1), FAR_OPENING)
         rest = self.resting.get(node)
         return FAR_OPENING * max(rest.pause / FAR if rest else 1.0, 1.0)
 

@@ -25,6 +25,11 @@ def text(data: object) -> str:
     return data.decode(errors="replace") if isinstance(data, bytes) else ""
 
 
+def centres_of(answer: Fields) -> List[str]:
+    """Returns the names of the data centres in a ring response, sorted."""
+    return sorted({text(one.get(api.RING_MEMBER_DATACENTRE)) for one in answer.get(api.RING_RESPONSE_MEMBERS) or []})
+
+
 class Ring:
     """An immutable snapshot of the ring. Without a node's response, it contains only the seeds.
 

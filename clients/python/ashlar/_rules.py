@@ -17,7 +17,7 @@ from ._codec import Fields
 from ._contention import Contention, Wait
 from ._lock_streaks import Streaks
 from ._nodes import NEVER, PATIENCE, Nodes, log
-from ._ring import Ring, text
+from ._ring import Ring, centres_of, text
 from ._timing import OBSERVED, note_response, note_timing
 from ._version import VERSION
 from .errors import (CLOSED, CORRUPT, IO, NO_SPACE, NOT_AUTHORIZED, NOT_FOUND, OVERLOADED, TIMED_OUT, UNAVAILABLE, AshlarError, NotAuthorized, OutcomeUnknown,
@@ -25,15 +25,18 @@ from .errors import (CLOSED, CORRUPT, IO, NO_SPACE, NOT_AUTHORIZED, NOT_FOUND, O
 
 T = TypeVar("T")
 # The kinds of request, which differ in how they may be retried. A CRDT OPERATION may be retried only at the same node, which recognises the
-# duplicate. An OVERWRITE has no causal context, so its retry could replace what others have written since the first attempt.
+# duplicate. An OVERWRITE has no causal context, so only its request ID keeps a retry from replacing what others have written meanwhile.
 READ, WRITE, OPERATION, OVERWRITE = 0, 1, 2, 3
 LATER, ELSEWHERE = (UNAVAILABLE, TIMED_OUT, OVERLOADED), (IO, CORRUPT, CLOSED)
+NO_QUORUM = (UNAVAILABLE, TIMED_OUT)  # the errors with which a node says that too few others have responded
 RETRY_BUDGET = 1000.0      # The number of retries that all calls of a store share. Each successful call adds 0.1 back.
 LATER_MIN, LATER_MAX = 1.0, 60.0  # the first and the longest delay, in seconds, before an incomplete ring is fetched again
 TOO_LATE = "the timeout expired before the request could be sent"
 TAIL = 0.1            # seconds that the client waits beyond the timeout that it sends to the node, so that the response can arrive
 TOUCH_SINCE = 7       # the first API version in which a read can extend the TTL (a touch)
-HELLO = codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
+REPEATED_SINCE = 12   # the first API version in which a marked retry never replaces a newer write, in any kind of table
+HELLO = (codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
+         + codec.flag(api.HELLO_REQUEST_OMIT_NEWEST_VALUE, True))
 REPEATED = codec.flag(api.REQUEST_OPTIONS_REPEATED, True)
 MERGED = codec.flag(api.REQUEST_OPTIONS_MERGED_VALUE, True)
 ACHIEVED = {b"get": api.GET_RESPONSE_ACHIEVED, b"scan": api.SCAN_RESPONSE_ACHIEVED, b"put_if": api.PUT_IF_RESPONSE_ACHIEVED,
@@ -107,13 +110,15 @@ def new_id() -> bytes:
 
 class Limits(NamedTuple):
     """The limits of a call. `end` is its deadline, `share` the seconds for one attempt, `level` its encoded consistency level, and `first`
-    a node to try before the key's replicas. `is_merged` asks for the higher size limit of a value that was merged from siblings."""
+    a node to try before the key's replicas. `is_merged` asks for the higher size limit of a value that was merged from siblings.
+    `is_optional` marks a read that a write can do without, which is not retried once a node has found no quorum."""
 
     end: float
     share: float
     level: bytes
     first: str = ""
     is_merged: bool = False
+    is_optional: bool = False
 
 
 class Try:
@@ -159,6 +164,7 @@ class Core(Nodes):
         super().__init__(nodes, timeout, clock)
         self.centre, self.on_call, self.trace, self.reached = centre, on_call, trace, reached
         self.mapped = False
+        self.is_centre_unseen = bool(centre)  # whether the application has named a data centre that no ring has had so far
         self.asking = 0.0  # the deadline of the call that is fetching the ring for the first time, if there is one
         self.learning = 0.0  # the deadline of the refresh of the ring that is in progress, if there is one
         self.later = LATER_MIN
@@ -193,6 +199,8 @@ class Core(Nodes):
         return codec.frame(b"hello", 0, HELLO)
 
     def ping(self, limits: Limits) -> Steps[bool]:
+        if self.is_centre_unseen and not self.mapped:
+            yield from self.first_ring(limits, True)
         yield from self.call(Try(b"hello", "", HELLO, 0), None, limits)
         return True
 
@@ -227,7 +235,7 @@ class Core(Nodes):
         """Sends the request, retrying and failing over until it succeeds, fails permanently or reaches its deadline."""
         if self.closed:
             raise Rejected("the store is closed")
-        end, share, request.level, first, request.is_merged = limits
+        end, share, request.level, first, request.is_merged, is_optional = limits
         if not self.mapped and request.place:
             yield from self.first_ring(limits, request.kind == OPERATION)
         if self.trace:
@@ -251,7 +259,7 @@ class Core(Nodes):
                 request.span = end - now
             else:
                 raise self.failure(TOO_LATE, 0, request.landed, tries)
-            request.opening = self.opening(node) if self.far else NEVER
+            request.opening = self.opening(node, share) if self.far else NEVER
             wait, code, sentence, unanswered, unreached = 0.0, 0, "", False, False
             good: Optional[Fields]
             bad: Optional[Fields]
@@ -299,6 +307,8 @@ class Core(Nodes):
                     yield from self.renew(node, end, request.kind)
                 return good
             tries.append((node, sentence))
+            if is_optional and code in NO_QUORUM and not unanswered:
+                raise self.failure("too few nodes responded to the read", code, "", tries, bad) from None
             retry_after = (bad.get(api.STORE_ERROR_RETRY_AFTER_MS) or 0) / 1000 if bad else 0.0
             left = end - self.clock()
             limited = code == OVERLOADED and retry_after > 0 and not unanswered  # The node is healthy, and has said when to retry.
@@ -347,15 +357,23 @@ class Core(Nodes):
             return "the node rejected the request"
         if request.landed and request.kind == OPERATION and (key is None or self.ring.place(key) is None):
             return "the response was lost, and no node is certain to recognise a retry of this CRDT operation"
-        unsafe = request.landed and request.table not in self.serial  # A retry is safe in a serial table, which never applies a write twice.
-        if unsafe and request.kind == WRITE and self.latest_wins.get(request.table):
-            return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value"
-        if unsafe and request.kind == OVERWRITE:
-            return "it was not retried, because without the read permission a retry could overwrite a newer value"
+        if request.landed and request.rid and (risk := self.risk_of_retry(request.table, request.kind)):
+            return f"it was not retried, because {risk} a retry could overwrite a newer value"
         if self.closed:
             return "the store was closed during the call"
         if left <= 0.01:
             return "timed out waiting for a response" if code < 0 else "no attempt succeeded before the timeout"
+        return ""
+
+    def risk_of_retry(self, table: str, kind: int) -> str:
+        """Returns the circumstance that forbids retrying a write which may have been applied, or an empty string if there is none."""
+        if table in self.serial:  # A serial table never applies a write twice.
+            return ""
+        if kind == WRITE and self.latest_wins.get(table):
+            return "in a last_write_wins table"
+        relies_on_id = kind == OVERWRITE or kind == WRITE and table not in self.latest_wins
+        if relies_on_id and self.has_node_before(REPEATED_SINCE, self.ring.nodes or self.ring.seeds):
+            return "at nodes before 0.16.0"
         return ""
 
     def spend_retry(self) -> str:
@@ -392,18 +410,30 @@ class Core(Nodes):
 
     def first_ring(self, limits: Limits, needed: bool) -> Steps[None]:
         """Fetches the ring before the store's first call. While one call does so, concurrent calls go to any node without waiting. With
-        `needed`, as for a CRDT operation, each call fetches the ring itself."""
-        if not needed and not self.turn("asking", limits.end):
+        `needed`, as for a CRDT operation, each call fetches the ring itself. So it does until the ring has shown that the application's data
+        centre exists, and raises Rejected if it does not."""
+        if not (needed or self.is_centre_unseen) and not self.turn("asking", limits.end):
             return
         try:
-            self.adopt_ring((yield from self.call(Try(b"ring", "", b"", 0), None, limits)))
-            self.mapped = True
+            answer = yield from self.call(Try(b"ring", "", b"", 0), None, limits._replace(is_optional=False))
         except NotAuthorized:
             raise  # Fetching the ring needs no permission, so every other call of this client would be denied too.
         except Rejected:
             self.mapped = True  # The node is too old to report the ring, but any node accepts any request.
+        else:
+            if self.lacks_centre(answer):
+                raise Rejected(f"no node is in the data centre {self.centre!r}: set datacentre= to one of {', '.join(centres_of(answer))}")
+            self.adopt_ring(answer)
+            self.mapped = True
         finally:
             self.asking = 0.0
+
+    def lacks_centre(self, answer: Fields) -> bool:
+        """Whether a ring shows that the application's data centre does not exist. One that has existed before does not count."""
+        centres = centres_of(answer) if self.is_centre_unseen else []
+        if self.centre in centres:
+            self.is_centre_unseen = False
+        return bool(centres) and self.is_centre_unseen
 
     def turn(self, what: str, end: float) -> bool:
         """Reserves the fetching of the ring for this call, and returns False if another call has reserved it. `what` names the attribute
@@ -428,7 +458,9 @@ class Core(Nodes):
             request.node, request.number, request.began, request.span, request.whole, request.end = (
                 node, next(self.numbers) & 0x7FFFFFFF, began, span, max(self.timeout / 4, PATIENCE) + TAIL, end)
             good, _ = yield request
-            if good:
+            if good and self.lacks_centre(good):
+                self.mapped = False  # This call has succeeded already, so the next one reports the error.
+            elif good:
                 self.adopt_ring(good)
         except Lost:  # A stale ring costs at most one extra hop.
             self.again = max(again, began + LATER_MIN)

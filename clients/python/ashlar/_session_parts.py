@@ -8,6 +8,7 @@ from ._calls import Calls
 from ._entry import VALUE, Entry
 from ._rules import Steps
 from ._session_records import COMPRESSED, Record
+from ._values import STRICT
 
 POLLS, POLL_PAUSE = 20, 0.25  # how often, and at what interval in seconds, a reader looks for missing parts while nothing is being written
 
@@ -33,6 +34,6 @@ def wait_for_parts(calls: Calls[Record], entry: Entry[Record]) -> Steps[Entry[Re
             yield from calls.save(entry, None, None, None)
             break
         yield POLL_PAUSE
-        written, entry = entry.written, (yield from calls.get(entry.key, None, None, None))
+        written, entry = entry.written, (yield from calls.get(entry.key, None, None, STRICT))
         polls = polls + 1 if entry.written == written else 0
     return entry

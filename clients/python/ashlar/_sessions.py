@@ -18,6 +18,7 @@ from ._rules import Steps
 from ._session_owner import Owner, mark_in
 from ._session_parts import wait_for_parts
 from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, grows_too_large, is_session, values_of
+from ._values import STRICT
 from .errors import NO_SPACE, AshlarError
 
 Values = Dict[str, Any]
@@ -79,8 +80,13 @@ class Sessions:
         values = values_of(record)
         return Found(values, self.parts(values), entry.expires.timestamp() if entry.expires else float("inf"), record.get("life", 0))
 
+    def get(self, name: str, touch: Optional[float] = None) -> Steps[Entry[Record]]:
+        """Reads a key from its replicas alone. A replica and a fallback node that are cut off from the others could otherwise keep serving
+        a session after its logout. Writes keep the table's quorum, and always carry the context of such a read."""
+        return self.calls.get(name, touch, None, STRICT)
+
     def read(self, name: str, touch: Optional[float] = None) -> Steps[Entry[Record]]:
-        entry = yield from wait_for_parts(self.calls, (yield from self.calls.get(name, touch, None, None)))
+        entry = yield from wait_for_parts(self.calls, (yield from self.get(name, touch)))
         yield from self.merge_marker_siblings(entry)
         return entry
 
@@ -117,7 +123,7 @@ class Sessions:
         to adopt the session stores its mark under a separate key, because libraries before 0.13.0 would drop it from the record."""
         if not self.owner.has_key:
             return ""
-        entry = yield from self.calls.get(ADOPTED + name, None, None, None)
+        entry = yield from self.get(ADOPTED + name)
         if not entry.exists and self.owner.adopts:
             with contextlib.suppress(AshlarError):  # If this write fails, the next request repeats it.
                 entry.value = {"owner": self.owner.mark(name)}
@@ -220,7 +226,7 @@ class Sessions:
         entry.value = {"life": life, "ended": True, **(move or {})}
         yield from self.calls.save(entry, life, None, None)
         with contextlib.suppress(AshlarError):
-            entry = yield from self.calls.get(entry.key, None, None, None)
+            entry = yield from self.get(entry.key)
             records += entry.siblings  # A write between the read and the marker has become a sibling.
             yield from self.merge_marker_siblings(entry)
         return records
@@ -235,18 +241,18 @@ class Sessions:
             yield from self.calls.save(entry, BLIND_MARKER_TTL, None, None)
         except AshlarError as why:
             if why.code == NO_SPACE:  # A table at its quota accepts no new key, but that must not prevent a logout.
-                yield from self.calls.remove(entry.key, None, None)
+                yield from self.calls.remove_missing(entry, self.calls.limits(None, None))
             elif not is_write_refused(why):
                 raise
 
     def end(self, name: str) -> Steps[List[Record]]:
         if len(name) > NAME_MAX:
             return []
-        entry = yield from self.calls.get(name, None, None, None)
+        entry = yield from self.get(name)
         yield from self.mark_missing_as_ended(entry)
         return (yield from self.mark_ended(entry))
 
     def end_unloaded(self, name: str) -> Steps[None]:
         """Ends a session that a request has named but could not load. One that exists is left alone, as it may be another application's."""
         if len(name) <= NAME_MAX and self.owner.accepts(name, mark_in(name)):
-            yield from self.mark_missing_as_ended((yield from self.calls.get(name, None, None, None)))
+            yield from self.mark_missing_as_ended((yield from self.get(name)))

@@ -235,7 +235,8 @@ class Pool:
                 connection = self.acquire(peer, request)
                 span = max(request.began + request.span - time.monotonic(), 0.001)
             else:
-                if request.began > connection.until:  # The connection has been idle for some time.
+                # Check a connection that has been idle for some time. A CRDT operation always does, because it cannot move on once it is sent.
+                if request.began > connection.until or request.kind == OPERATION:
                     connection.user = request
                     connection = self.checked(peer, connection, request)
                     span = min(span, max(request.began + span - time.monotonic(), 0.001))

@@ -5,7 +5,7 @@ import base64
 import json
 import math
 from datetime import timedelta
-from typing import Any, Callable, Dict, List, Optional, Protocol, Tuple, Union
+from typing import Any, Callable, Dict, List, NamedTuple, Optional, Protocol, Tuple, Union
 
 from . import _api as api, _codec as codec
 from .errors import Rejected
@@ -73,19 +73,37 @@ def duration(name: str, given: Ttl) -> float:
     return in_milliseconds(seconds)
 
 
-def level(consistency: Optional[Consistency]) -> bytes:
-    """Encodes the `consistency` field of the request options. None gives no bytes, which selects the table's default."""
+class Quorum(NamedTuple):
+    """The `consistency` and `owners_only` options of a call, a table or a store. None leaves the choice to the enclosing scope."""
+
+    consistency: Optional[Consistency] = None
+    owners_only: Optional[bool] = None
+
+    def within(self, outer: Quorum) -> Quorum:
+        return Quorum(outer.consistency if self.consistency is None else self.consistency,
+                      outer.owners_only if self.owners_only is None else self.owners_only)
+
+
+INHERITED, STRICT = Quorum(), Quorum(owners_only=True)
+
+
+def level(consistency: Optional[Consistency], owners_only: Optional[bool] = None) -> bytes:
+    """Encodes the `consistency` field of the request options. Whatever is None is left to the table's settings."""
+    if owners_only is not None and not isinstance(owners_only, bool):
+        raise Rejected(f"owners_only must be True, False or None, not {owners_only!r}")
+    strict = b"" if owners_only is None else codec.flag(api.CONSISTENCY_OWNERS_ONLY, owners_only)
     if consistency is None:
-        return b""
+        return strict and codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, api.LEVEL_TABLE_DEFAULT), strict)
     if isinstance(consistency, int) and not isinstance(consistency, bool) and consistency > 0:
         return codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, api.LEVEL_COUNT),
-                            codec.i32(api.CONSISTENCY_REPLICAS, consistency))
+                            codec.i32(api.CONSISTENCY_REPLICAS, consistency), strict)
     if consistency in LEVELS:
-        return codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, LEVELS[str(consistency)]))
+        return codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, LEVELS[str(consistency)]), strict)
     raise Rejected(f"consistency must be a number of replicas or one of {', '.join(LEVELS)}, not {consistency!r}")
 
 
-ONE, ANY = level("one"), level("any")
+# The consistency level `any` exists only for writes, so a read uses `one` instead.
+READ_LEVELS = {level("any", owners_only): level("one", owners_only) for owners_only in (None, False, True)}
 
 
 def both_ways(values: Any) -> Tuple[Callable[[Any], bytes], Callable[[bytes], Any]]:

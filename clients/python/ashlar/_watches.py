@@ -8,7 +8,7 @@ from ._calls import Calls
 from ._entry import EXPIRES, VALUE, WRITTEN, Entry
 from ._lists import Cursor, range_of
 from ._rules import Steps
-from ._values import Consistency, Key, key_bytes
+from ._values import Key, Quorum, key_bytes
 from ._waits import Backoff, Waiter, until_expiry
 from .errors import Rejected, Unavailable
 
@@ -27,9 +27,10 @@ class Watch(Generic[V, T]):
 
     ended = False
 
-    def __init__(self, calls: Calls[V], key: Key, timeout: Optional[float], consistency: Optional[Consistency], is_group: bool) -> None:
-        self.calls, self.key, self.timeout, self.consistency = calls, key_bytes(key), timeout, consistency
-        calls.limits(timeout, consistency)  # This rejects invalid arguments before the first iteration.
+    def __init__(self, calls: Calls[V], key: Key, timeout: Optional[float], quorum: Quorum, is_group: bool) -> None:
+        calls.limits(timeout, quorum)  # This rejects invalid arguments before the first iteration.
+        # A degraded read could report a removal, or a return to an older value, that never happened.
+        self.calls, self.key, self.timeout, self.quorum = calls, key_bytes(key), timeout, quorum._replace(owners_only=True)
         if not self.key:
             raise Rejected("the prefix of a watch must name a key group, such as \"ann/\"" if is_group else "the key must not be empty")
         self.waiter, self.backoff = Waiter(calls, self.key, timeout, is_group), Backoff()
@@ -69,26 +70,26 @@ class Watch(Generic[V, T]):
 
 
 class KeyWatch(Watch[V, Entry[V]]):
-    def __init__(self, calls: Calls[V], key: Key, timeout: Optional[float], consistency: Optional[Consistency]) -> None:
-        super().__init__(calls, key, timeout, consistency, is_group=False)
+    def __init__(self, calls: Calls[V], key: Key, timeout: Optional[float], quorum: Quorum) -> None:
+        super().__init__(calls, key, timeout, quorum, is_group=False)
 
     def read(self) -> Steps[List[Entry[V]]]:
-        return [(yield from self.calls.read(self.key, self.calls.limits(self.timeout, self.consistency)))]
+        return [(yield from self.calls.read(self.key, self.calls.limits(self.timeout, self.quorum)))]
 
     def item(self, differing: List[Entry[V]]) -> Entry[V]:
         return differing[0]
 
 
 class GroupWatch(Watch[V, List[Entry[V]]]):
-    def __init__(self, calls: Calls[V], prefix: Key, timeout: Optional[float], consistency: Optional[Consistency]) -> None:
-        super().__init__(calls, prefix, timeout, consistency, is_group=True)
+    def __init__(self, calls: Calls[V], prefix: Key, timeout: Optional[float], quorum: Quorum) -> None:
+        super().__init__(calls, prefix, timeout, quorum, is_group=True)
 
     def read(self) -> Steps[List[Entry[V]]]:
-        cursor = Cursor(self.calls, range_of(self.key, None, None), None, self.timeout, self.consistency)
+        cursor = Cursor(self.calls, range_of(self.key, None, None), None, self.timeout, self.quorum)
         entries: List[Entry[V]] = []
         while not cursor.ended:
             entries += yield from cursor.scan()
-        yield from self.calls.ready(self.key, self.calls.limits(self.timeout, self.consistency))
+        yield from self.calls.learn_kind(self.key, self.calls.limits(self.timeout, self.quorum))
         return (yield from self.committed(entries)) if self.calls.serial else entries
 
     def committed(self, scanned: List[Entry[V]]) -> Steps[List[Entry[V]]]:
@@ -97,7 +98,7 @@ class GroupWatch(Watch[V, List[Entry[V]]]):
         known, found = self.states or {}, {one.key_bytes: one for one in scanned}
         for key in sorted({*known, *found}):
             if key not in found or state_of(found[key]) != known.get(key):
-                found[key] = yield from self.calls.read(key, self.calls.limits(self.timeout, self.consistency))
+                found[key] = yield from self.calls.read(key, self.calls.limits(self.timeout, self.quorum))
         return [one for one in found.values() if one.exists]
 
     def item(self, differing: List[Entry[V]]) -> List[Entry[V]]:

@@ -110,7 +110,7 @@ def said(value):
 
 
 def entry_answer(entry, c=None):
-    out = {"exists": entry.exists, "value": said(entry.value)}
+    out = {"exists": entry.exists, "value": said(entry.value), "degraded": entry.degraded}
     if c and "default" in c:
         out["or"] = said(entry.value_or(c["default"]))
     for name in ("written", "expires"):

@@ -29,7 +29,7 @@ async def do(c):
         store.made = {name: c.get(name) for name in ("values", "merge")}
         return None
     table = store.table(c.get("table", "t"), **arguments(store.made))
-    how = {name: c[name] for name in ("consistency",) if name in c}
+    how = {name: c[name] for name in ("consistency", "owners_only") if name in c}
     if "timeout_ms" in c:
         how["timeout"] = c["timeout_ms"] / 1000
     ttl = {"ttl": c["ttl_s"]} if "ttl_s" in c else {}
