@@ -69,8 +69,10 @@ Result<std::vector<Seen>> Comparison::of(const import::Batch& written, Until unt
 Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<import::Record>& records,
                              std::vector<std::size_t>& open, std::vector<Seen>& out, bool dates_removals) {
     thrift::MultiGetRequest request;
-    request.__isset.options = dates_removals;
-    request.options.__set_follower(true);
+    request.__isset.options = request.options.__isset.consistency = true;
+    // The caller acts on missing and outdated keys, so a degraded read will not do.
+    request.options.consistency.__set_owners_only(true);
+    if (dates_removals) request.options.__set_follower(true);
     request.__set_table(habits.table);
     for (std::size_t index : open) request.keys.push_back(records[index].key);
     auto answer = session_.data.ask(Repeat::never, &thrift::AshlarClient::multi_get, request);

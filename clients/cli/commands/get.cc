@@ -44,6 +44,20 @@ std::string quoted(const Get& get, const Session& session) {
     return "\"" + session.shown(get.key) + "\"";
 }
 
+/// Nodes before 1.0.0 do not set the field.
+template <class Response>
+bool is_degraded(const Response& answer) {
+    return answer.__isset.degraded ? answer.degraded : answer.achieved.owners < answer.achieved.needed;
+}
+
+template <class Response>
+void warn_if_degraded(const Response& answer, Session& session) {
+    if (session.json || !is_degraded(answer)) return;
+    session.out.complain(
+        "warning: this read is degraded: too few replicas of the key responded, so it may miss a recent write or "
+        "removal. With --owners-only, such a read fails");
+}
+
 void print_json(const Get& get, const thrift::GetResponse& answer, Session& session) {
     auto document = json_document();
     document["table"] = get.table;
@@ -52,6 +66,7 @@ void print_json(const Get& get, const thrift::GetResponse& answer, Session& sess
     document["siblings"] = answer.values.size();
     document["values"] = json_versions(answer.values);
     document["context"] = to_base64(answer.context);
+    document["degraded"] = is_degraded(answer);
     document["achieved"] = json_achieved(answer.achieved);
     session.document(document);
 }
@@ -79,6 +94,7 @@ Exit run(const Get& get, Session& session) {
             client.get(out, request);
         });
     if (!answer) return session.fail(answer.failure());
+    warn_if_degraded(*answer, session);
     check_touched(get, *answer, asked, session);
     bool several = answer->values.size() > 1;
     if (session.json) {
@@ -106,12 +122,14 @@ Exit run(const Exists& exists, Session& session) {
     auto answer = ask_of_key<thrift::ExistsRequest, thrift::ExistsResponse>(
         exists, session, [](auto& client, auto& out, const auto& request) { client.exists(out, request); });
     if (!answer) return session.fail(answer.failure());
+    if (!exists.quiet) warn_if_degraded(*answer, session);
     if (session.json && !exists.quiet) {
         auto document = json_document();
         document["table"] = exists.table;
         add_bytes(document, "key", exists.key);
         document["found"] = answer->found;
         document["siblings"] = answer->siblings;
+        document["degraded"] = is_degraded(*answer);
         document["achieved"] = json_achieved(answer->achieved);
         session.document(document);
     } else if (!exists.quiet) {

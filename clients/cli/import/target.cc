@@ -116,6 +116,8 @@ bool Target::may_have(const std::string& key) {
     thrift::ExistsRequest request;
     request.__set_table(wanted_.table);
     request.__set_key(key);
+    request.__isset.options = request.options.__isset.consistency = true;
+    request.options.consistency.__set_owners_only(true);
     auto answer = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::exists, request);
     return !answer || answer->found;
 }
