@@ -141,6 +141,13 @@ Answer TestCluster::call(std::uint32_t node, port::Request request) {
     std::abort();
 }
 
+Answer TestCluster::strict_get(std::uint32_t node, View key, Consistency consistency) {
+    port::Request request = TestNode::order_of(port::Call::get, key);
+    request.consistency = consistency;
+    request.strict = true;
+    return call(node, request);
+}
+
 server::Explanation TestCluster::explain(std::uint32_t node, View key, Duration patience) {
     port::AdminRequest request{server::ExplainKey{"default", Bytes(key)}};
     request.deadline = at(node).now.steady + patience;
@@ -219,10 +226,7 @@ port::Request overwriting(View value) {
 }
 
 std::string held(TestCluster& cluster, std::uint32_t node, View key) {
-    port::Request request = TestNode::order_of(port::Call::get, key);
-    request.consistency = one;
-    request.strict = true;
-    return cluster.call(node, request).value();
+    return cluster.strict_get(node, key, one).value();
 }
 
 std::uint64_t owed(TestCluster& cluster, std::uint32_t by, std::uint32_t to) {

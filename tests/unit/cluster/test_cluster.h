@@ -48,6 +48,8 @@ public:
     server::Explanation explain(std::uint32_t node, View key, Duration patience = seconds(2));
     Answer put(std::uint32_t node, View key, View value, Consistency consistency = {});
     Answer get(std::uint32_t node, View key, Consistency consistency = {});
+    /// Reads with a strict quorum, in which only replicas with complete data count.
+    Answer strict_get(std::uint32_t node, View key, Consistency consistency = {});
     /// Cuts or restores the connection between two nodes. Both notice at once.
     void cut(std::uint32_t a, std::uint32_t b, bool is_cut = true);
     /// Cuts the connection without either node noticing.

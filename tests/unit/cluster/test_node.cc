@@ -257,6 +257,7 @@ void TestNode::reply(port::Ticket ticket, const port::Reply& reply) {
     for (const port::ReplyItem& item : reply.items) answer.items.push_back(one_of(item));
     answer.found = reply.found;
     answer.stored = reply.stored;
+    answer.sum = reply.sum;
     answer.increment = reply.increment;
     answer.page = Bytes(reply.page);
     answer.has_page = reply.has_page;

@@ -45,6 +45,7 @@ struct Answer {
     std::vector<One> items;
     bool found = false;
     bool stored = false;
+    std::optional<std::int64_t> sum;
     wire::IncrementResult increment;
     Bytes page;
     bool has_page = false;

@@ -156,7 +156,7 @@ TEST(Reading, TheErrorSaysWhetherReplicasAreDownOrIncomplete) {
     const std::uint32_t back = cluster.come_home_empty(3);  // The new node has no data yet.
     const std::uint32_t here = 1;
     cluster.lose({2});
-    Answer get = cluster.get(here, "key");
+    Answer get = cluster.strict_get(here, "key");
     EXPECT_EQ(get.value(),
               "refused: too few replicas of the key have complete data for its range: 2 required, 1 of 3 available");
     cluster.lose({back});
@@ -200,9 +200,11 @@ TEST(Reading, AFallbackNodeServesReadsOfItsHintsBeforeTheReplicasAreMarkedDown) 
     EXPECT_EQ(read.item.achieved.owners, 1u);
     get.strict = true;
     EXPECT_FALSE(with_broken_links(cluster, get, {2, 3}).ok()) << "only owners count";
-    // A fallback node that lacks the key does not count towards the quorum, whether or not the key exists.
+    // For an older client, a fallback node that lacks the key does not count, whether or not the key exists.
     for (const char* key : {"old", "unknown"}) {
-        Answer other = with_broken_links(cluster, TestNode::order_of(port::Call::get, key), {2, 3});
+        port::Request older = TestNode::order_of(port::Call::get, key);
+        older.avoids_degraded = true;
+        Answer other = with_broken_links(cluster, older, {2, 3});
         EXPECT_EQ(other.value(),
                   "refused: the connection to a replica of the key was lost: 2 required, 1 of 3 available")
             << key;
@@ -218,7 +220,7 @@ TEST(Reading, AReadAsksAFallbackNodeIfTheReplicasDoNotRespond) {
     port::Request strict = TestNode::order_of(port::Call::get, "key");
     strict.strict = true;
     EXPECT_FALSE(cluster.call(1, strict).ok());
-    EXPECT_FALSE(cluster.get(1, "unknown").ok()) << "a stand-in cannot say that nothing is there";
+    EXPECT_TRUE(cluster.get(1, "unknown").item.achieved.degraded);
 }
 
 TEST(Reading, NoFallbackNodeIsAskedOnceTheTableIsDropped) {
@@ -239,7 +241,7 @@ TEST(Reading, NoMoreFallbackNodesAreAskedThanThereAreReplicas) {
     TestCluster cluster(12);
     for (std::uint32_t other : {2u, 3u}) cluster.silence(1, other);
     const auto asked = cluster.said("read_request");
-    EXPECT_FALSE(cluster.get(1, "unknown").ok());
+    EXPECT_EQ(cluster.get(1, "unknown").value(), "(none)");
     EXPECT_LE(cluster.said("read_request"), asked + 3);
 }
 

@@ -81,7 +81,7 @@ TEST(Writing, OverwritesAndRemovesSucceedWheneverABlindWriteWould) {
             EXPECT_GE(done.item.achieved.answered, 2u) << resolver;
             EXPECT_FALSE(done.found);
         }
-        EXPECT_FALSE(cluster.get(1, "third").ok()) << "that nothing is there needs an owner's word";
+        EXPECT_TRUE(cluster.get(1, "third").item.achieved.degraded);
         Answer again = cluster.call(1, overwriting("new"));
         ASSERT_TRUE(again.ok()) << resolver << ": " << again.value();
         cluster.bring_back(2);

@@ -101,7 +101,7 @@ TEST(StampsInACluster, TheContextOrdersAWriteEvenAtASlowCoordinatorThatLacksTheO
     cluster.silence(2, 3);
     ASSERT_TRUE(cluster.put(1, "key", "old", Consistency{Level::one, 0}).ok());
     Bytes seen = cluster.get(1, "key", Consistency{Level::one, 0}).item.context;
-    ASSERT_TRUE(put_with(cluster, 2, "key", "new", seen).failure.has_value()) << "one of three";
+    ASSERT_EQ(put_with(cluster, 2, "key", "new", seen).item.achieved.owners, 1u) << "one of three";
     cluster.cut(1, 2, false);
     cluster.cut(2, 3, false);
     EXPECT_EQ(cluster.get(3, "key", Consistency{Level::all, 0}).value(), "new");

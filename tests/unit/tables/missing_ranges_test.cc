@@ -195,7 +195,8 @@ TEST(NodeReplacement, AnEmptyMemberTakesWritesButDoesNotCountForReads) {
     for (std::uint32_t node : {1u, 2u, back}) {
         EXPECT_EQ(cluster.get(node, "old").value(), "value") << node;
         EXPECT_EQ(cluster.get(node, "none").value(), "(none)") << node;
-        EXPECT_NE(cluster.get(node, "old", all).value(), "value") << "all of them do not answer for it: " << node;
+        EXPECT_NE(cluster.strict_get(node, "old", all).value(), "value")
+            << "all of them do not answer for it: " << node;
         EXPECT_TRUE(cluster.put(node, "new", "of " + std::to_string(node), all).ok());
     }
     port::Request scan;
@@ -207,8 +208,8 @@ TEST(NodeReplacement, AnEmptyMemberTakesWritesButDoesNotCountForReads) {
     EXPECT_EQ(page.items.size(), 2u);
     // With node 1 down, node 2 is the only replica with all data, and one response cannot prove that a key is absent.
     cluster.lose({1});
-    EXPECT_FALSE(cluster.get(back, "none").ok());
-    EXPECT_FALSE(cluster.get(2, "none").ok());
+    EXPECT_FALSE(cluster.strict_get(back, "none").ok());
+    EXPECT_FALSE(cluster.strict_get(2, "none").ok());
 }
 
 TEST(NodeReplacement, MissingRangesStayMarkedAfterARestart) {
@@ -220,7 +221,7 @@ TEST(NodeReplacement, MissingRangesStayMarkedAfterARestart) {
     cluster.at(back).restart();
     cluster.run(seconds(3));
     EXPECT_FALSE(cluster.at(back).ledger->state().gaps.empty());
-    EXPECT_FALSE(cluster.get(back, "old", all).ok());
+    EXPECT_FALSE(cluster.strict_get(back, "old", all).ok());
     EXPECT_EQ(cluster.get(back, "old").value(), "value");
 }
 
@@ -245,8 +246,9 @@ TEST(NodeReplacement, AStaleVersionOnARebuildingMemberDoesNotCountForReads) {
     ASSERT_TRUE(cluster.at(back).engine->apply(std::span<const Write>(&write, 1)));
     EXPECT_EQ(cluster.get(2, "key").value(), "second") << "whoever counts knows it";
     cluster.lose({1});
-    EXPECT_FALSE(cluster.get(2, "key").ok());
-    EXPECT_FALSE(cluster.get(back, "key").ok());
+    EXPECT_FALSE(cluster.strict_get(2, "key").ok());
+    EXPECT_FALSE(cluster.strict_get(back, "key").ok());
+    EXPECT_TRUE(cluster.get(back, "key").item.achieved.degraded);
 }
 
 TEST(NodeReplacement, AnEmptyMemberCountsAgainOnceAntiEntropyHasFilledIt) {
@@ -330,7 +332,7 @@ TEST(Healing, ABadBlockIsDiscardedAfterItsRangeIsMarkedAsMissingAndIsThenRebuilt
     EXPECT_EQ(ill.ledger->state().gaps, (base::TokenRanges{TokenRange{token, token}}));
     EXPECT_GT(ill.ledger->state().life(), life) << "versions it named may be among what it lost";
     EXPECT_EQ(cluster.get(2, "key").value(), "value") << "the other two answer";
-    EXPECT_FALSE(cluster.get(2, "key", all).ok()) << "it has nothing there, and knows that it may be wrong";
+    EXPECT_FALSE(cluster.strict_get(2, "key", all).ok()) << "it has nothing there, and knows that it may be wrong";
     ill.engine->needs_disk = false;
     cluster.let_go();
     cluster.run(seconds(30));
@@ -443,7 +445,7 @@ TEST(Healing, ABlockOfOneTableAffectsNeitherOtherTablesNorHints) {
     EXPECT_TRUE(ill.ledger->state().gaps.empty());
     EXPECT_EQ(ill.ledger->state().table_gaps, (std::vector{ledger::Gap{{TableId{1}}, {TokenRange{}}}}));
     EXPECT_EQ(cluster.call(1, get).value(), "value");
-    EXPECT_FALSE(cluster.get(1, "key").ok()) << "only node 2 has complete data";
+    EXPECT_FALSE(cluster.strict_get(1, "key").ok()) << "only node 2 has complete data";
     cluster.let_go();
     cluster.bring_back(3);
     cluster.run(seconds(60));

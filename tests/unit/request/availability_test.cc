@@ -1,0 +1,173 @@
+// The rule of docs/consistency.md: a write needs W reachable nodes, and a read needs R, one of which knows the key.
+// Nodes 1 to 3 are the replicas of every key, and the others are fallback nodes.
+#include <gtest/gtest.h>
+
+#include "test_cluster.h"
+
+namespace ashlar::test {
+namespace {
+
+class Availability : public testing::Test {
+protected:
+    /// Starts six nodes, and stores "key" on all its replicas.
+    void start(const std::string& resolver = "dotted_version_vector", View value = "old") {
+        cluster.emplace(ClusterOptions{6, 3, resolver});
+        ASSERT_TRUE(cluster->put(1, "key", value, all).ok());
+    }
+    /// Makes nodes stop responding, without the failure detector noticing.
+    void hang(std::initializer_list<std::uint32_t> nodes) {
+        for (const std::uint32_t node : nodes)
+            for (std::uint32_t other = 1; other <= 6; ++other) cluster->silence(node, other);
+    }
+    static port::Request get() { return TestNode::order_of(port::Call::get, "key"); }
+    static Bytes increment() { return Bytes("\315crdt\x01\x01\x00\x01\x02", 10); }
+
+    std::optional<TestCluster> cluster;
+};
+
+TEST_F(Availability, AReadIsDegradedOnlyIfItNeedsAFallbackNode) {
+    start();
+    cluster->lose({2});
+    Answer read = cluster->get(6, "key");
+    EXPECT_EQ(read.value(), "old");
+    EXPECT_FALSE(read.item.achieved.degraded);
+    cluster->lose({3});
+    for (const std::uint32_t node : {1u, 4u, 6u}) {
+        read = cluster->get(node, "key");
+        EXPECT_EQ(read.value(), "old");
+        EXPECT_TRUE(read.item.achieved.degraded);
+        EXPECT_EQ(read.item.achieved.owners, 1u);
+    }
+    read = cluster->get(6, "missing");
+    EXPECT_EQ(read.value(), "(none)") << "the remaining replica says so";
+    EXPECT_TRUE(read.item.achieved.degraded);
+    EXPECT_FALSE(cluster->get(6, "key", one).item.achieved.degraded);
+}
+
+TEST_F(Availability, StrictReadsAndOlderClientsDoNotCountEmptyFallbackNodes) {
+    start();
+    cluster->lose({2, 3});
+    port::Request strict = get(), older = get();
+    strict.strict = true;
+    older.avoids_degraded = true;
+    EXPECT_FALSE(cluster->call(1, strict).ok());
+    EXPECT_FALSE(cluster->call(1, older).ok());
+    ASSERT_TRUE(cluster->call(1, overwriting("new")).ok());
+    EXPECT_FALSE(cluster->call(1, strict).ok());
+    EXPECT_EQ(cluster->call(1, older).value(), "new");
+}
+
+TEST_F(Availability, WithoutAReplicaAKeyIsNeverReportedAsMissing) {
+    start();
+    cluster->lose({1, 2, 3});
+    const auto code = [&] { return cluster->get(4, "key").failure.value().error.code; };
+    EXPECT_EQ(code(), Code::unavailable);
+    ASSERT_TRUE(cluster->call(4, overwriting("new")).ok());
+    const Answer read = cluster->get(5, "key");
+    EXPECT_EQ(read.value(), "new");
+    EXPECT_TRUE(read.item.achieved.degraded);
+    // The removal has not seen the replicas' value, which therefore still exists.
+    ASSERT_TRUE(cluster->call(4, TestNode::order_of(port::Call::remove, "key")).ok());
+    EXPECT_EQ(code(), Code::unavailable);
+}
+
+TEST_F(Availability, PartOfACounterNeverPassesForTheWhole) {
+    start("crdt", increment());
+    cluster->lose({2, 3});
+    EXPECT_EQ(cluster->put(1, "key", increment()).sum, 2);
+    EXPECT_EQ(cluster->get(4, "key").value(), "2");
+    cluster->lose({1});
+    const Answer added = cluster->put(4, "key", increment());
+    ASSERT_TRUE(added.ok()) << added.value();
+    EXPECT_FALSE(added.sum);
+    port::Request older = get();
+    older.avoids_degraded = true;
+    for (const port::Request& request : {get(), older}) EXPECT_FALSE(cluster->call(4, request).ok());
+    for (const std::uint32_t node : {1u, 2u, 3u}) cluster->bring_back(node);
+    EXPECT_EQ(cluster->get(4, "key", all).value(), "3");
+}
+
+TEST_F(Availability, AnEmptyFallbackNodeDoesNotDisplaceASlowReplica) {
+    start();
+    cluster->lose({3});
+    hang({2});
+    const port::Ticket ticket = cluster->at(1).send(get());
+    cluster->run(milliseconds(400));
+    EXPECT_FALSE(cluster->at(1).take(ticket));
+    cluster->run(milliseconds(200));
+    const Answer read = cluster->at(1).take(ticket).value();
+    EXPECT_EQ(read.value(), "old");
+    EXPECT_TRUE(read.item.achieved.degraded);
+}
+
+TEST_F(Availability, RequestsSucceedBeforeTheFailureDetectorHasNoticed) {
+    start();
+    hang({1, 2, 4});
+    EXPECT_EQ(cluster->get(6, "key").value(), "old");
+    const Answer written = cluster->call(3, overwriting("new"));
+    ASSERT_TRUE(written.ok()) << written.value();
+    EXPECT_EQ(written.item.achieved.owners, 1u);
+    EXPECT_TRUE(cluster->call(6, overwriting("newer")).ok());
+}
+
+TEST_F(Availability, AWriteIsForwardedToAFallbackNodeIfAllReplicasAreSilent) {
+    start();
+    hang({1, 2, 3});
+    const Answer written = cluster->put(6, "key", "new");
+    EXPECT_TRUE(written.ok()) << written.value();
+}
+
+TEST_F(Availability, AStrictWriteIgnoresFallbackNodesThatCouldReplaceSilentReplicas) {
+    start();
+    hang({2, 3});
+    port::Request put = TestNode::put_request("key", "new");
+    put.strict = true;
+    EXPECT_FALSE(cluster->call(1, put).ok());
+}
+
+TEST_F(Availability, AStrictOverwriteNeedsOnlyAsManyReplicasAsItsWrite) {
+    start();
+    port::CreateTable wanted = new_table("fast");
+    wanted.table.read = all;
+    wanted.table.write = one;
+    wanted.table.owners_only = true;
+    cluster->at(1).ask({wanted, cluster->at(1).now.steady + seconds(10)});
+    cluster->run(seconds(3));
+    port::Request put = overwriting("new"), read = get();
+    put.table = read.table = "fast";
+    hang({2});
+    EXPECT_TRUE(cluster->call(1, put).ok());
+    cluster->lose({2, 3});
+    EXPECT_TRUE(cluster->call(1, put).ok());
+    EXPECT_FALSE(cluster->call(1, read).ok());
+}
+
+TEST_F(Availability, ALocalReadDoesNotWaitForSilentReplicasBecauseRemoteOnesAreLeft) {
+    cluster.emplace(ClusterOptions{5, 3, "dotted_version_vector", 2});
+    ASSERT_TRUE(cluster->put(1, "key", "old", all).ok());
+    std::vector<std::uint32_t> local;
+    for (const server::ExplainedReplica& replica : cluster->explain(1, "key").replicas)
+        if (replica.owner && replica.datacentre == "dc1")
+            local.push_back(static_cast<std::uint32_t>(replica.node.value));
+    ASSERT_EQ(local.size(), 3u);
+    hang({local[1], local[2]});
+    const Answer read = cluster->get(local[0], "key", Consistency{Level::local_quorum, 0});
+    EXPECT_EQ(read.value(), "old");
+    EXPECT_TRUE(read.item.achieved.degraded);
+}
+
+TEST_F(Availability, AReplicaThatIsBeingRebuiltCountsLikeAFallbackNode) {
+    cluster.emplace(3);
+    cluster->hold_back_comparisons();
+    ASSERT_TRUE(cluster->put(1, "key", "old", all).ok());
+    const std::uint32_t empty = cluster->come_home_empty(3);
+    cluster->lose({2});
+    const Answer read = cluster->get(empty, "key");
+    EXPECT_EQ(read.value(), "old");
+    EXPECT_TRUE(read.item.achieved.degraded);
+    cluster->lose({1});
+    EXPECT_FALSE(cluster->get(empty, "key", one).ok());
+}
+
+}  // namespace
+}  // namespace ashlar::test
