@@ -7,7 +7,7 @@ const api = require('./lib/api.js')
 const { inside } = require('./lib/entry.js')
 const { AshlarError, CODES, isCrowded, isWriteRefused, Rejected } = require('./lib/errors.js')
 const { SPARE } = require('./lib/expiry.js')
-const { IS_MERGED } = require('./lib/options.js')
+const { IS_MERGED, STRICT_READS } = require('./lib/options.js')
 const { waitForParts } = require('./lib/session-parts.js')
 const { Predecessor, snapshot } = require('./lib/session-predecessor.js')
 const { changed, codec, compressed, growsTooLarge, joined, valuesOf } = require('./lib/session-records.js')
@@ -83,7 +83,8 @@ const isLive = entry => Boolean(entry.value?.keys) && (entry.value.until ?? Infi
 function sessionStore(session, options = {}) {
   const { store = connect(), table: name = 'sessions', ttlMs = DAY_MS } = options
   if (!(ttlMs > 0 && ttlMs < Infinity)) throw new Rejected(`ttlMs must be a positive number of milliseconds, not ${ttlMs}`)
-  const table = store.table(name, { values: codec, merge: joined })
+  // A degraded read could miss an end marker, and a write that overwrites could replace one.
+  const table = store.table(name, { values: codec, merge: joined, [STRICT_READS]: true })
   /** @type {WeakMap<object, Loaded>} */
   const loaded = new WeakMap()
   /** @type {WeakMap<object, Predecessor>} for each regenerated session that has not been saved yet, the session that it replaces */

@@ -21,6 +21,8 @@ export interface CallOptions {
   signal?: AbortSignal | undefined
   /** The consistency level of this call. Defaults to the table's setting. */
   consistency?: Consistency | undefined
+  /** If true, only replicas count towards the level (a strict quorum), so a read is never degraded. Defaults to the table's setting. */
+  ownersOnly?: boolean | undefined
 }
 
 export interface WriteOptions extends CallOptions {
@@ -87,6 +89,8 @@ export interface Entry<T> {
   /** The value, or undefined if the key does not exist. Siblings are resolved with the table's `merge`. */
   value: T | undefined
   readonly exists: boolean
+  /** Whether fallback nodes made up the quorum of the read, which may therefore have missed an acknowledged write or removal. */
+  readonly degraded: boolean
   /** When the value was written, by a node's clock. */
   readonly written: Date | undefined
   /** When the value expires, or undefined if it has no TTL. */
@@ -295,6 +299,7 @@ export interface MergingMap extends Merging<MergingMap> {
 export interface TableOptions<T> {
   timeout?: number | undefined
   consistency?: Consistency | undefined
+  ownersOnly?: boolean | undefined
   /** Resolves siblings: it receives the distinct concurrent values and returns the merged value. */
   merge?: ((all: T[]) => T) | undefined
 }
@@ -346,7 +351,8 @@ export interface StoreOptions {
   /** Milliseconds for a whole call, including retries: 2,000 by default, 60,000 at most. */
   timeout?: number | undefined
   consistency?: Consistency | undefined
-  /** The data centre whose nodes are tried first. Defaults to that of the first node that responds. */
+  ownersOnly?: boolean | undefined
+  /** The data centre whose nodes are tried first, by default that of the first node to respond. Calls are rejected if no node is in it. */
   datacentre?: string | undefined
   /** The maximum number of connections to each node: 2 by default, each with up to 128 concurrent calls. */
   connections?: number | undefined

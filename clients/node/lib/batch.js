@@ -2,8 +2,8 @@
 
 const api = require('./api.js')
 const { PAUSE_MOST_MS } = require('./caller.js')
-const { AshlarError, CODES, isCrowded, OutcomeUnknown, reasonOfOlderNode, rejectionOf, Unavailable } = require('./errors.js')
-const { Entry } = require('./entry.js')
+const { AshlarError, CODES, isCrowded, isInvalid, OutcomeUnknown, reasonOfOlderNode, rejectionOf, Unavailable } = require('./errors.js')
+const { entryOf } = require('./entry.js')
 const { PASSING } = require('./failure.js')
 const { newId } = require('./ids.js')
 
@@ -14,7 +14,7 @@ const FIRST_PAUSE_MS = 20
 /** @typedef {import('./wire.js').Writer} Writer */
 /** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {import('./table.js').WriteOptions} WriteOptions */
-/** @typedef {{ key: Buffer, data?: Uint8Array, context?: Buffer }} Item */
+/** @typedef {{ key: Buffer, data?: Uint8Array, context?: Buffer }} Item in a multi_put, an item without a context overwrites */
 /** @typedef {{ item: Item, code: number, reason: string, why: string, unsure: boolean }} Failed */
 
 /**
@@ -63,7 +63,7 @@ function summary(failed, all) {
 }
 
 /** @typedef {{ answers: Fields[], failed: Failed[], begun: boolean }} Outcome `answers` is in the order of the items */
-/** @typedef {typeof GET & { id?: Buffer, overwrites?: boolean }} How a batch call, multi_get or multi_put, with its Thrift field IDs */
+/** @typedef {typeof GET & { id?: Buffer, overwrites?: boolean, preliminary?: boolean }} How a batch call, multi_get or multi_put, with its Thrift field IDs */
 const GET = {
   call: 'multi_get',
   write: false,
@@ -76,6 +76,7 @@ const GET = {
   reason: api.MultiGetItem.reason,
   after: api.MultiGetItem.retry_after_ms
 }
+const FOUND = { values: api.MultiGetItem.values, context: api.MultiGetItem.context, achieved: api.MultiGetItem.achieved, degraded: api.MultiGetItem.degraded }
 const PUT = {
   call: 'multi_put',
   write: true,
@@ -91,14 +92,14 @@ const PUT = {
 
 class Batches {
   /**
-   * @param {import('./caller.js').Caller} caller
-   * @param {import('./entry.js').Kind} kind
-   * @param {WriteOptions} options
+   * @param {import('./requests.js').Requests} requests
+   * @param {WriteOptions | undefined} options
    */
-  constructor(caller, kind, options) {
-    this.caller = caller
-    this.kind = kind
-    this.options = options
+  constructor(requests, options) {
+    this.requests = requests
+    this.caller = requests.caller
+    this.kind = requests.kind
+    this.options = { ...requests.options, ...options }
   }
 
   /**
@@ -129,6 +130,7 @@ class Batches {
           table: this.kind.name,
           group: ring => ring.groupOfAll(this.kind.name, count ? part : items),
           consistency: this.options.consistency,
+          ownersOnly: this.requests.ownersOnly(this.options, writes),
           write: writes,
           id,
           repeated: part.some(item => failed.get(item)?.unsure),
@@ -162,7 +164,7 @@ class Batches {
         const reason = answer[how.reason]?.toString() || reasonOfOlderNode(answer[code], why, landed)
         failed.set(item, { item, code: answer[code], reason, why, unsure })
         wait = Math.max(wait, answer[how.after] ?? 0)
-        return PASSING.has(answer[code]) && !(unsure && this.caller.tables.unsafe(this.kind.name, overwrites))
+        return PASSING.has(answer[code]) && !limit.givesUpAt(answer[code]) && !(unsure && this.caller.unsafe(this.kind.name, overwrites))
       })
       if (again.length < part.length) {
         // Some items succeeded, so the others may have failed only because the response was full. Retry them with a fresh timeout.
@@ -190,10 +192,12 @@ class Batches {
   async #all(items, how, write) {
     /** @type {Outcome} */
     const out = { answers: [], failed: [], begun: false }
+    const { timeout = this.caller.options.timeout, signal } = this.options
+    const limits = { timeout, signal, preliminaryMs: how.preliminary ? timeout / 2 : undefined }
     // Each request of the batch gets the full timeout, because a batch may be of any size.
     for (let from = 0; from < items.length;) {
       try {
-        from += await this.caller.within(this.options, limit => this.#part(items.slice(from), how, write, out, limit))
+        from += await this.caller.within(limits, limit => this.#part(items.slice(from), how, write, out, limit))
       } catch (why) {
         if (how.write && out.begun && why instanceof Error && !(why instanceof AshlarError || why.cause instanceof OutcomeUnknown)) {
           why.cause = new OutcomeUnknown('some of the keys were written', 0)
@@ -207,30 +211,36 @@ class Batches {
     return out
   }
 
-  /** @param {Item[]} items */
-  read(items) {
-    return this.#all(items, GET, (writer, part) => writer.strings(api.MultiGetRequest.keys, part.map(one => one.key)))
+  /**
+   * @param {Item[]} items
+   * @param {boolean} [preliminary] whether the read precedes writes that can do without it
+   */
+  read(items, preliminary) {
+    return this.#all(items, { ...GET, preliminary }, (writer, part) => writer.strings(api.MultiGetRequest.keys, part.map(one => one.key)))
   }
 
   /** @param {Item[]} items */
   async get(items) {
     const { answers, failed } = await this.read(items)
     if (failed.length) throw summary(failed, items.length)
-    return items.map(({ key }, at) => new Entry(this.kind, key, answers[at][api.MultiGetItem.values], answers[at][api.MultiGetItem.context]))
+    return items.map(({ key }, at) => entryOf(this.kind, key, answers[at], FOUND))
   }
 
   /**
-   * Reads the causal contexts. Returns the items with their contexts, and the items whose read failed.
+   * Reads the causal contexts. Returns the items to write, and the failures of those that cannot be written. An item whose read failed
+   * for a reason that need not fail its write is written without a context.
    * @param {Item[]} items
    */
   async #withContexts(items) {
     const keys = items.map(({ key }) => ({ key }))
-    const read = await this.read(keys)
-    const unread = new Set(read.failed.map(one => one.item))
+    const { hasStrictReads } = this.requests
+    const read = await this.read(keys, !hasStrictReads)
+    const failed = read.failed.filter(one => hasStrictReads || isInvalid(one))
+    const [unread, doomed] = [read.failed, failed].map(some => new Set(some.map(one => one.item)))
     // The contexts are copied, because a slice would keep the whole receive buffer alive.
     const ready = items.flatMap((item, at) =>
-      unread.has(keys[at]) ? [] : [{ ...item, context: Buffer.from(read.answers[at][api.MultiGetItem.context]) }])
-    return { ready, failed: read.failed }
+      doomed.has(keys[at]) ? [] : unread.has(keys[at]) ? [item] : [{ ...item, context: Buffer.from(read.answers[at][api.MultiGetItem.context]) }])
+    return { ready, failed }
   }
 
   /** @param {Item[]} items @param {() => Promise<void>} first a read to run before the contexts are read */
@@ -256,13 +266,17 @@ class Batches {
   async #putAll(items, first) {
     const { ttl, ttlMs } = this.options
     const { tables } = this.caller
-    const read = await tables.before(this.kind.name, () => first().then(() => tables.serial.has(this.kind.name) ? undefined : this.#withContexts(items)))
-    const how = { ...PUT, id: newId(), overwrites: !read }
-    const { failed } = await this.#all(read?.ready ?? items, how, (writer, part) => writer.structs(api.MultiPutRequest.items, part, item => {
+    const { name } = this.kind
+    const { hasStrictReads } = this.requests
+    await tables.before(name, first, hasStrictReads) // This read reveals whether the contexts are needed and may be read.
+    const read = await tables.before(name, () => this.#withContexts(items), hasStrictReads)
+    const ready = read?.ready ?? items
+    const how = { ...PUT, id: newId(), overwrites: ready.some(item => !item.context) }
+    const { failed } = await this.#all(ready, how, (writer, part) => writer.structs(api.MultiPutRequest.items, part, item => {
       writer.bytes(api.PutItem.key, item.key)
       writer.bytes(api.PutItem.value, item.data)
       writer.bytes(api.PutItem.context, item.context)
-      writer.flag(api.PutItem.overwrite, how.overwrites || undefined)
+      writer.flag(api.PutItem.overwrite, !item.context || undefined)
       writer.i64(api.PutItem.ttl_s, ttl)
       writer.i64(api.PutItem.ttl_ms, ttlMs)
     }))

@@ -24,6 +24,7 @@ const BUDGET_BACK = 0.1 // the number of retries that each successful call adds 
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
 const TOUCH_SINCE = 7 // the first API version in which a read can extend the TTL (a touch)
+const SAFE_RETRIES_SINCE = 12 // the first API version in which a marked retry never replaces a newer value
 const WAITS_SINCE = 9 // the first API version with wait_for_write and changes
 // The minimum time allowed for opening a long poll's connection. It is generous because, unlike in the pool, a connection that opens too
 // late is discarded.
@@ -48,6 +49,7 @@ const FAR_OPENING_MS = 100
  *   options() writes the RequestOptions, and `hello` has the node's limits
  * @property {number} [achieved] the ID of the response's Achieved field
  * @property {string | number} [consistency]
+ * @property {boolean} [ownersOnly]
  * @property {boolean} [write]
  * @property {boolean} [overwrites] the write has no causal context, so a retry could replace what others have written since the first
  *   attempt
@@ -62,16 +64,17 @@ const FAR_OPENING_MS = 100
  * @property {boolean} [local] only a node in the client's data centre may serve the request
  */
 
-/** @param {Writer} writer @param {string | number | undefined} level @param {boolean} write */
-function consistency(writer, level, write) {
-  if (level === undefined) return
+/** @param {Writer} writer @param {Request} request */
+function consistency(writer, { consistency: level, ownersOnly, write }) {
+  if (level === undefined && ownersOnly === undefined) return
   writer.struct(api.RequestOptions.consistency)
   if (typeof level === 'number') {
     writer.i32(api.Consistency.level, api.LEVEL_COUNT)
     writer.i32(api.Consistency.replicas, level)
   } else {
-    writer.i32(api.Consistency.level, LEVELS.get(level === 'any' && !write ? 'one' : level))
+    writer.i32(api.Consistency.level, LEVELS.get(level === 'any' && !write ? 'one' : level) ?? 0)
   }
+  writer.flag(api.Consistency.owners_only, ownersOnly)
   writer.stop()
 }
 
@@ -137,13 +140,13 @@ class Caller {
   /**
    * Runs `work`, which makes one or more calls, within one deadline.
    * @template T
-   * @param {{ timeout?: number, signal?: AbortSignal } | undefined} options
+   * @param {{ timeout?: number, signal?: AbortSignal, preliminaryMs?: number } | undefined} options
    * @param {(limit: Limit) => Promise<T>} work
    * @returns {Promise<T>}
    */
   async within(options, work) {
     if (this.#closed !== undefined) throw new Rejected(this.#closed)
-    const limit = new Limit(options?.timeout ?? this.options.timeout, options?.signal)
+    const limit = new Limit(options?.timeout ?? this.options.timeout, options?.signal, options?.preliminaryMs)
     this.#open.add(limit)
     try {
       return await work(limit)
@@ -209,7 +212,13 @@ class Caller {
         let found = pool.pick()
         while (!found) {
           queued = !pool.opening
-          await this.#room(pool, limit, openingMs)
+          // If no node has responded yet and one address has been silent, others may be silent too. Use the first that responds.
+          const races = this.#far && !dedicated && !queued && !this.ring.all.some(one => this.#node(one).known)
+          await this.#room(pool, limit, openingMs, races ? this.#greetAll() : undefined)
+          if (races && !node.known && this.ring.all.some(one => this.#node(one).known)) {
+            knownFirst = true
+            continue attempts
+          }
           if (queued) began = performance.now()
           // The node may have failed while this call waited for a connection. If so, try a healthy node instead.
           if (!moved && !only && !dedicated && node.failing && this.ring.all.some(one => !this.#node(one).failing)) {
@@ -231,6 +240,14 @@ class Caller {
           continue // With the new ring, other nodes may be the key's replicas.
         }
         if (isGuess && this.ring.epoch !== 0n) continue // The ring arrived while this call was connecting, so choose the node again.
+        if (this.ring.misconfigured) {
+          this.#learner.doubt() // The next call fetches the ring again, because the data centre may have been added by then.
+          code = CODES.INVALID_REQUEST
+          throw fail(this.ring.misconfigured)
+        }
+        // The retry may have reached the first node of an older release that this client has met.
+        const unsafe = (unsure || request.repeated) && this.unsafe(request.table, request.overwrites, operation)
+        if (unsafe) throw fail(unsafe)
         if (request.local && this.ring.remote.has(String(hello[api.HelloResponse.node]))) {
           throw new Refused({ code: CODES.UNAVAILABLE, why: 'the node is in another data centre', landed: false, afterMs: 0 })
         }
@@ -248,7 +265,7 @@ class Caller {
           writer.begin(request.call, connection.next())
           request.fields(writer, field => {
             writer.struct(field)
-            consistency(writer, request.consistency, write)
+            consistency(writer, request)
             writer.i32(api.RequestOptions.timeout_ms, ms)
             writer.bytes(api.RequestOptions.request_id, id)
             if (traceparent) writer.bytes(api.RequestOptions.traceparent, Buffer.from(traceparent))
@@ -300,6 +317,7 @@ class Caller {
         unsure ||= write && sent > 0 && bad.landed
         if (this.options.onCall) this.#reportAttempt(request, node, tries.length, began, code, sent)
         if (ELSEWHERE.has(code)) this.#rest(node, bad.why)
+        else if (sent > 0 && limit.givesUpAt(bad.code)) throw fail('')
         else if (LATER.has(code)) wait = Math.max(bad.afterMs, 1)
         else {
           // A client that may not read skips the read before its writes. This write was denied too, so stop skipping: the client may later
@@ -319,7 +337,7 @@ class Caller {
         if (!this.#owners(request)) throw fail('no node is certain to recognise a retry of this CRDT operation')
         only = node
       }
-      const unsafe = unsure && this.tables.unsafe(request.table, request.overwrites)
+      const unsafe = unsure && this.unsafe(request.table, request.overwrites, operation)
       if (unsafe) throw fail(unsafe)
       moved = false
       // A table's rate limit would also apply at any other node, so keep retrying at this one for a quarter of the remaining time.
@@ -345,6 +363,24 @@ class Caller {
       if (this.#budget < 1) throw fail('retries are suspended because too many calls are failing')
       this.#budget -= 1
     }
+  }
+
+  /**
+   * Returns why a write that may have been applied must not be retried, or undefined if a retry is safe.
+   * @param {string} table
+   * @param {boolean | undefined} overwrites
+   * @param {boolean} [operation] whether the write is a CRDT operation, which replaces no value
+   */
+  unsafe(table, overwrites, operation) {
+    return this.tables.unsafe(table, overwrites, !operation && this.hasNodeBefore(SAFE_RETRIES_SINCE))
+  }
+
+  /**
+   * Connects to all addresses at once, and returns the first successful response to `hello`. The promise is never rejected.
+   * @returns {Promise<Answer>}
+   */
+  #greetAll() {
+    return new Promise(resolve => this.ring.all.forEach(one => this.#node(one).greet(resolve)))
   }
 
   /**
@@ -487,9 +523,10 @@ class Caller {
    * @param {Node} node
    * @param {Limit} limit
    * @param {number} ms
+   * @param {Promise<Answer>} [rival]
    */
-  async #room(node, limit, ms) {
-    const answer = await node.room(limit, ms)
+  async #room(node, limit, ms, rival) {
+    const answer = await node.room(limit, ms, rival)
     if (answer?.bad) throw new Refused(refusalOf(answer))
   }
 

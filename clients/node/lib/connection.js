@@ -115,6 +115,7 @@ class Connection {
     writer.begin('hello', this.next())
     writer.bytes(api.HelloRequest.client, Buffer.from(client))
     writer.i32(api.HelloRequest.api_version, api.API_VERSION)
+    writer.flag(api.HelloRequest.omit_newest_value, true)
     return new Promise((resolve, reject) => this.send(writer, patience, answer => {
       this.hello = answer.good
       this.handshakeMs = Math.min(this.handshakeMs, performance.now() - this.begun)

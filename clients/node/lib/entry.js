@@ -25,6 +25,7 @@ const [VALUE, WRITTEN, EXPIRES] = [api.VersionValue.value, api.VersionValue.writ
  * @property {any[] | undefined} siblings the decoded values of `found`
  * @property {any} value
  * @property {boolean} hasValue whether `value` has been computed or assigned
+ * @property {boolean} degraded
  */
 
 /** @type {(entry: Entry) => Inside} */
@@ -49,8 +50,9 @@ class Entry {
    * @param {Buffer} key
    * @param {Fields[]} versions the VersionValue structs of the response
    * @param {Buffer} context
+   * @param {boolean} [degraded]
    */
-  constructor(kind, key, versions, context) {
+  constructor(kind, key, versions, context, degraded = false) {
     // The values are copied, because a slice would keep the whole receive buffer alive.
     const found = versions.map(one => Buffer.from(one[VALUE]))
     this.#inside = {
@@ -63,7 +65,8 @@ class Entry {
       expires: versions.length ? versions[0][EXPIRES] ?? NEVER : OF_THE_TABLE,
       siblings: undefined,
       value: undefined,
-      hasValue: false
+      hasValue: false,
+      degraded
     }
     if (versions.length > 1) {
       // A retried write may have been stored twice, so equal values are deduplicated.
@@ -88,6 +91,10 @@ class Entry {
 
   get exists() {
     return this.#inside.found.length > 0
+  }
+
+  get degraded() {
+    return this.#inside.degraded
   }
 
   get written() {
@@ -121,9 +128,22 @@ class Entry {
 
   [Symbol.for('nodejs.util.inspect.custom')]() {
     const { key, exists, siblings, written, expires } = this
-    const { hasValue, value } = this.#inside
-    return { key, exists, ...hasValue ? { value } : { siblings }, written, expires }
+    const { hasValue, value, degraded } = this.#inside
+    return { key, exists, ...hasValue ? { value } : { siblings }, written, expires, ...degraded && { degraded } }
   }
+}
+
+/**
+ * Builds the entry of a GetResponse or a MultiGetItem.
+ * @param {Kind} kind
+ * @param {Buffer} key
+ * @param {Fields} found
+ * @param {{ values: number, context: number, achieved: number, degraded: number }} at the field IDs of `found`
+ */
+function entryOf(kind, key, found, at) {
+  // Nodes before 1.0.0 do not send the flag.
+  const degraded = found[at.degraded] ?? found[at.achieved]?.[api.Achieved.owners] < found[at.achieved]?.[api.Achieved.needed]
+  return new Entry(kind, key, found[at.values], found[at.context], degraded)
 }
 
 /** @param {bigint[]} times */
@@ -186,4 +206,4 @@ function removed(entry, context) {
   })
 }
 
-module.exports = { inside, Entry, resolvedValue, encoded, written, removed }
+module.exports = { inside, Entry, entryOf, resolvedValue, encoded, written, removed }

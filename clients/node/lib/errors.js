@@ -164,7 +164,16 @@ const isCrowded = ({ reason }) => reason === api.REASON_TOO_MANY_SIBLINGS || rea
 const isWriteRefused = why => (why instanceof Rejected || why instanceof Unavailable) &&
   (why.code === CODES.INVALID_REQUEST || why.code === CODES.NOT_AUTHORIZED || why.code === CODES.NO_SPACE)
 
+/**
+ * Whether the error of a read would also fail a write of the same key. An error that is not the library's means that the call was aborted.
+ * @param {unknown} why
+ */
+const doomsWrite = why => !(why instanceof AshlarError) || isInvalid(why)
+
+/** @param {{ code: number }} failure */
+const isInvalid = ({ code }) => code === CODES.INVALID_REQUEST || code === CODES.NOT_FOUND
+
 module.exports = {
-  isCrowded, isWriteRefused, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, OutOfBounds, Overflow, NotANumber, LockLost,
+  doomsWrite, isInvalid, isCrowded, isWriteRefused, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, OutOfBounds, Overflow, NotANumber, LockLost,
   Unavailable, OutcomeUnknown, SiblingsError, reasonOfOlderNode, rejectionOf
 }

@@ -1,5 +1,6 @@
 // The deadline of a call, and the other events that can end the call early.
 
+const { CODES } = require('./errors.js')
 const { events, timers } = require('./system.js')
 
 /** The client waits this much longer than the node, so that the node's own timeout error still arrives. */
@@ -49,9 +50,12 @@ class Limit {
   /**
    * @param {number} timeout in milliseconds
    * @param {AbortSignal} [signal]
+   * @param {number} [preliminaryMs] makes this the limit of a preliminary read, which precedes a write that can do without it. Such a read
+   *   gets only this much of the timeout, and is not retried once a node has reported it as unavailable or timed out.
    */
-  constructor(timeout, signal) {
+  constructor(timeout, signal, preliminaryMs) {
     this.timeout = timeout
+    this.preliminaryMs = preliminaryMs
     this.signal = signal
     this.begin()
     if (signal?.aborted) this.#abort()
@@ -64,9 +68,10 @@ class Limit {
   /** Starts or restarts the timeout. */
   begin() {
     clearTimeout(this.timer)
-    this.until = performance.now() + this.timeout // The monotonic clock is used, because the system clock may be changed.
+    const ms = this.preliminaryMs ?? this.timeout
+    this.until = performance.now() + ms // The monotonic clock is used, because the system clock may be changed.
     // This timer keeps the program running while a call is in progress; the sockets never do.
-    this.timer = setTimeout(() => this.#due(), this.timeout + GRACE_MS)
+    this.timer = setTimeout(() => this.#due(), ms + GRACE_MS)
   }
 
   /** Ends the call, but first lets responses that have already arrived be read, since Node.js runs due timers before it reads sockets. */
@@ -75,8 +80,21 @@ class Limit {
     this.timer = setTimeout(() => this.end('the call timed out'), late > GRACE_MS / 2 ? GRACE_MS : 0)
   }
 
+  /** The deadline of the whole call, which orders the calls that wait for a connection. A preliminary read ends halfway there. */
+  get rank() {
+    return this.until + (this.preliminaryMs ?? 0)
+  }
+
   get left() {
     return this.until - performance.now()
+  }
+
+  /**
+   * Whether a node's error ends the request, although it is transient.
+   * @param {number} code
+   */
+  givesUpAt(code) {
+    return this.preliminaryMs !== undefined && (code === CODES.UNAVAILABLE || code === CODES.TIMED_OUT)
   }
 
   get over() {

@@ -57,6 +57,7 @@ class Cursor {
       table: requests.name,
       group: ring => prefix && ring.groupOfPrefix(requests.name, prefix),
       consistency: options.consistency ?? requests.options.consistency,
+      ownersOnly: requests.ownersOnly(options),
       achieved: api.ScanResponse.achieved,
       size: 256,
       fields: (writer, request) => {

@@ -1,5 +1,6 @@
 // The client's view of one node: its connections, and how long it is avoided after a failure.
 
+const api = require('./api.js')
 const { Connection, Lost } = require('./connection.js')
 const { afterIdle } = require('./limit.js')
 
@@ -147,15 +148,17 @@ class Node {
    * Waits until pick() may succeed. If that meant waiting for a new connection, it returns the response to `hello`, which may be a refusal.
    * @param {Limit} limit
    * @param {number} ms how long to wait for a connection that is being opened; the opening continues afterwards for later calls
+   * @param {Promise<Answer>} [rival] ends the wait for a connection that is being opened
    * @returns {Promise<Answer | undefined>}
    */
-  async room(limit, ms) {
+  async room(limit, ms, rival) {
     const opening = this.#open.find(one => !one.hello && one.closed === undefined)
     if (!opening) return limit.wait(go => this.#enqueue({ limit, go: () => go(undefined) }))
     let stop = () => {}
     try {
       return await limit.wait((/** @type {(answer: Answer) => void} */ resolve, reject) => {
         opening.ready.then(resolve, reject)
+        rival?.then(resolve)
         stop = afterIdle(ms, () => reject(new Lost('timed out while connecting', false)))
       })
     } catch (why) {
@@ -165,11 +168,21 @@ class Node {
     }
   }
 
+  /**
+   * Opens a connection in the background, and calls `greeted` if the node accepts it.
+   * @param {(answer: Answer) => void} greeted
+   */
+  greet(greeted) {
+    if (!this.opening) this.pick()
+    this.#open.find(one => !one.hello && one.closed === undefined)?.ready
+      .then(answer => answer.good?.[api.HelloResponse.epoch] && greeted(answer), () => {})
+  }
+
   /** @param {{ limit: Limit, go: () => void }} call */
   #enqueue(call) {
     let at = this.#queue.length
-    if (at && this.#queue[at - 1].limit.until > call.limit.until) {
-      at = this.#queue.findIndex(one => one.limit.until > call.limit.until)
+    if (at && this.#queue[at - 1].limit.rank > call.limit.rank) {
+      at = this.#queue.findIndex(one => one.limit.rank > call.limit.rank)
     }
     this.#queue.splice(at, 0, call)
   }

@@ -51,6 +51,7 @@ function encodeSteps(steps) {
  *   given, it returns the new value as read() would
  * @property {(kind: string, options?: object) => Promise<Buffer | undefined>} read reads the encoded value, or undefined if the key does
  *   not exist
+ * @property {boolean} [collects] set inside together(), where `change` sends nothing yet
  * @property {import('./values.js').Values<any>} values the table's encoding of values
  */
 
@@ -59,7 +60,8 @@ function encodeSteps(steps) {
  * @param {any} why
  */
 function afterChange(why) {
-  const made = new OutcomeUnknown(`the counter was changed, but its new value could not be read: ${why.message}`, why.code, why.tries, why.reason)
+  const made = new OutcomeUnknown(`the increment was stored and must not be repeated, but the counter's new value could not be read: ${why.message}`,
+    why.code, why.tries, why.reason)
   return why instanceof AshlarError ? made : Object.assign(why, { cause: made })
 }
 
@@ -98,7 +100,7 @@ class Merging {
     /** @type {Step[]} */
     const all = []
     const Kind = /** @type {any} */ (this.constructor)
-    await change(new Kind({ ...this.place, change: async (/** @type {Step[]} */ steps) => void all.push(...steps) }, this.path))
+    await change(new Kind({ ...this.place, collects: true, change: async (/** @type {Step[]} */ steps) => void all.push(...steps) }, this.path))
     await this.place.change(all, options)
   }
 
@@ -134,7 +136,9 @@ class Counter extends Merging {
    */
   async add(by = 1, options) {
     const steps = [{ verb: /** @type {const} */ ('increment'), path: this.path, argument: by }]
-    return this.part('counter', await this.place.change(steps, options, this.path.length ? 'map' : 'counter')) ?? 0
+    const total = this.part('counter', await this.place.change(steps, options, this.path.length ? 'map' : 'counter'))
+    if (total !== undefined || this.place.collects) return total ?? 0
+    throw afterChange(new AshlarError('the replicas that responded do not have the counter', CODES.UNAVAILABLE))
   }
 
   /**

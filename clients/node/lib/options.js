@@ -16,13 +16,15 @@ const LEVELS = new Map([['one', api.LEVEL_ONE], ['two', api.LEVEL_TWO], ['three'
 
 /** The session store's private option of save(), which asks for the higher size limit of a value that was merged from siblings. */
 const IS_MERGED = Symbol('isMerged')
+/** The session store's private option of a table. Every read then has a strict quorum, and a write fails if the read before it does. */
+const STRICT_READS = Symbol('strictReads')
 
-const OF_A_CALL = ['timeout', 'signal', 'consistency']
+const OF_A_CALL = ['timeout', 'signal', 'consistency', 'ownersOnly']
 const OF_A_RANGE = [...OF_A_CALL, 'prefix', 'from', 'to']
 /** The options that each kind of call accepts. */
 const OPTIONS = {
-  connect: ['timeout', 'consistency', 'datacentre', 'connections', 'tls', 'user', 'password', 'onCall', 'trace', 'around', 'addresses'],
-  table: ['values', 'merge', 'timeout', 'consistency'],
+  connect: ['timeout', 'consistency', 'ownersOnly', 'datacentre', 'connections', 'tls', 'user', 'password', 'onCall', 'trace', 'around', 'addresses'],
+  table: ['values', 'merge', 'timeout', 'consistency', 'ownersOnly'],
   read: OF_A_CALL,
   write: [...OF_A_CALL, 'ttl', 'ttlMs'],
   increment: [...OF_A_CALL, 'ttl', 'ttlMs', 'min', 'max'],
@@ -42,6 +44,7 @@ const WRONG = {
   timeout: value => !(value > 0 && value <= TIMEOUT_MOST_MS) && `must be a positive number of milliseconds, at most ${TIMEOUT_MOST_MS}`,
   consistency: value => !(LEVELS.has(value) || (Number.isInteger(value) && value > 0)) &&
     `must be a number of replicas or one of ${[...LEVELS.keys()].join(', ')}`,
+  ownersOnly: value => typeof value !== 'boolean' && 'must be true or false',
   connections: value => !(Number.isInteger(value) && value > 0) && 'must be a positive integer',
   replicas: value => !(Number.isInteger(value) && value > 0) && 'must be a positive integer',
   ttl: value => !(Number.isSafeInteger(value) && value >= 0) && 'must be a whole number of seconds, or 0 for no expiry',
@@ -82,4 +85,4 @@ function check(options, where) {
   }
 }
 
-module.exports = { IS_MERGED, LEVELS, OPTIONS, check, inSeconds }
+module.exports = { IS_MERGED, LEVELS, OPTIONS, STRICT_READS, check, inSeconds }

@@ -64,7 +64,7 @@ class Removal {
    * @param {Buffer[]} keys
    */
   async keys(keys) {
-    for (const key of keys.slice(0, ALONE)) await this.#attempt(key, undefined)
+    for (const key of keys.slice(0, ALONE)) await this.#attempt(key, undefined, true)
     for (let from = ALONE; from < keys.length; from += BATCH) {
       const part = keys.slice(from, from + BATCH)
       const entries = await this.#read(part)
@@ -75,15 +75,15 @@ class Removal {
   }
 
   /**
-   * Reads the keys in one batch. A key whose read failed is left out; it is read again just before its removal, and any error is reported
+   * Reads the keys in one batch. A key whose read failed is left out; it is removed without a context, and any error is reported
    * then.
    * @param {Buffer[]} keys
    */
   async #read(keys) {
     if (this.#stopped) return undefined
-    const { caller, kind, name, options } = this.#requests
-    const batches = new Batches(caller, kind, { ...options, ...this.#options })
-    const read = await caller.tables.before(name, () => batches.read(keys.map(key => ({ key })))).catch(why => {
+    const { caller, kind, name } = this.#requests
+    const batches = new Batches(this.#requests, this.#options)
+    const read = await caller.tables.before(name, () => batches.read(keys.map(key => ({ key })), true)).catch(why => {
       if (!(why instanceof AshlarError)) throw why
     })
     const unread = new Set(read ? read.failed.map(one => one.item.key) : keys)
@@ -91,11 +91,11 @@ class Removal {
       : [[key, new Entry(kind, key, read.answers[at][api.MultiGetItem.values], read.answers[at][api.MultiGetItem.context])]]))
   }
 
-  /** @param {Buffer} key @param {Entry | undefined} entry */
-  async #attempt(key, entry) {
+  /** @param {Buffer} key @param {Entry | undefined} entry @param {boolean} [reads] whether the key has yet to be read */
+  async #attempt(key, entry, reads) {
     if (this.#stopped) return void this.#failed.set(key, failure({ key }, this.#stopped))
     try {
-      if (!entry || entry.exists) await this.#remove(key, entry)
+      if (!entry || entry.exists) await this.#remove(key, entry, reads)
     } catch (why) {
       if (!(why instanceof AshlarError)) throw why
       this.#failed.set(key, failure({ key }, why))
@@ -105,11 +105,11 @@ class Removal {
     }
   }
 
-  /** @param {Buffer} key @param {Entry | undefined} entry */
-  async #remove(key, entry) {
+  /** @param {Buffer} key @param {Entry | undefined} entry @param {boolean} [reads] */
+  async #remove(key, entry, reads) {
     const [requests, options] = [this.#requests, this.#options]
     const existed = await requests.limited(options, limit =>
-      entry ? requests.removeRead(key, entry, options, limit) : requests.remove(key, undefined, options, limit, true))
+      reads ? requests.remove(key, undefined, options, limit, true) : requests.removeRead(key, entry, options, limit))
     if (existed) ++this.count
   }
 }

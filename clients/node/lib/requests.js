@@ -1,11 +1,12 @@
 // The single-key requests from which the calls of a table are built.
 
 const api = require('./api.js')
-const { CODES, isWriteRefused, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
-const { encoded, Entry, inside, removed, written } = require('./entry.js')
+const { CODES, doomsWrite, isWriteRefused, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
+const { encoded, Entry, entryOf, inside, removed, written } = require('./entry.js')
 const { expiry, lifetime, SPARE } = require('./expiry.js')
+const { failure } = require('./failure.js')
 const { hookFailed } = require('./log.js')
-const { check, IS_MERGED } = require('./options.js')
+const { check, IS_MERGED, STRICT_READS } = require('./options.js')
 const { observe } = require('./timing.js')
 const { valuesOf } = require('./values.js')
 
@@ -17,6 +18,8 @@ const NOTHING = Buffer.alloc(0)
 const UNSTOPPABLE = ['renew', 'release'] // the calls of a lock that run even if the `around` hook throws
 const RESENT_WITH_TTL = /** @type {string[]} */ ([api.REASON_ALREADY_EXPIRED, api.REASON_REQUEST_ID_TOO_OLD])
 const TOUCHES = 3 // how often to try extending a TTL by a conditional write, on old nodes whose reads cannot extend it
+
+const FOUND = { values: api.GetResponse.values, context: api.GetResponse.context, achieved: api.GetResponse.achieved, degraded: api.GetResponse.degraded }
 
 // The names and the Thrift field IDs of the calls that replace a value.
 const PUT = {
@@ -49,6 +52,7 @@ class Requests {
   constructor(caller, name, options) {
     this.caller = caller
     this.options = options
+    this.hasStrictReads = STRICT_READS in options
     this.name = name
     this.nameBytes = Buffer.from(name)
     /** @type {import('./entry.js').Kind} */
@@ -58,6 +62,15 @@ class Requests {
   /** Whether the table is known to be serial. This may be wrongly false until ready() has run. */
   get serial() {
     return this.caller.tables.serial.has(this.name)
+  }
+
+  /**
+   * Returns the `owners_only` of a request, or undefined if the table's setting applies.
+   * @param {CallOptions | undefined} options
+   * @param {boolean} [write]
+   */
+  ownersOnly(options, write) {
+    return (this.hasStrictReads && !write) || (options?.ownersOnly ?? this.options.ownersOnly)
   }
 
   /**
@@ -133,6 +146,7 @@ class Requests {
       table: this.name,
       key,
       consistency: options?.consistency ?? this.options.consistency,
+      ownersOnly: this.ownersOnly(options, write),
       achieved,
       write,
       overwrites,
@@ -186,6 +200,42 @@ class Requests {
   }
 
   /**
+   * Like ready(), for a write that can do without the read. The write then relies on the ring, which names the serial tables.
+   * @param {Buffer} key
+   * @param {CallOptions | undefined} options
+   * @param {Limit} limit
+   */
+  async tryReady(key, options, limit) {
+    if (this.caller.tables.latestWins.has(this.name)) return
+    try {
+      await this.#preliminary(limit, part => this.find(key, options, part, true))
+    } catch (why) {
+      if (this.hasStrictReads || doomsWrite(why)) throw why
+      this.caller.tables.noteFailedRead(this.name, why)
+    }
+    this.#stopIfOver(limit)
+  }
+
+  /**
+   * Runs the read before a write in at most half of the call's remaining time, unless the write cannot do without it.
+   * @template T
+   * @param {Limit} limit
+   * @param {(limit: Limit) => Promise<T>} read
+   */
+  #preliminary(limit, read) {
+    if (this.hasStrictReads || limit.over) return read(limit)
+    return this.caller.within({ timeout: limit.timeout, signal: limit.signal, preliminaryMs: limit.left / 2 }, read)
+  }
+
+  /**
+   * Keeps a write from opening a connection if its read has failed because the store was closed.
+   * @param {Limit} limit
+   */
+  #stopIfOver(limit) {
+    if (limit.over) throw failure(limit.over.message, { code: CODES.TIMED_OUT, tries: [], unsure: false, limit })
+  }
+
+  /**
    * @param {Buffer} key
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
@@ -193,8 +243,7 @@ class Requests {
    * @param {number} [touchMs]
    */
   async read(key, options, limit, withoutValues, touchMs) {
-    const good = await this.find(key, options, limit, withoutValues, touchMs)
-    return new Entry(this.kind, key, good[api.GetResponse.values], good[api.GetResponse.context])
+    return entryOf(this.kind, key, await this.find(key, options, limit, withoutValues, touchMs), FOUND)
   }
 
   /**
@@ -228,8 +277,11 @@ class Requests {
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
    */
-  before(key, options, limit) {
-    return this.caller.tables.before(this.name, () => this.read(key, options, limit, true))
+  async before(key, options, limit) {
+    const read = () => this.#preliminary(limit, part => this.read(key, options, part, true))
+    const entry = await this.caller.tables.before(this.name, read, this.hasStrictReads)
+    this.#stopIfOver(limit)
+    return entry
   }
 
   /** @param {Buffer} key @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
@@ -287,7 +339,7 @@ class Requests {
     const { key, expires: kept } = inside(entry)
     const context = this.serial && !entry.exists ? NOTHING : inside(entry).context
     const expires = expiry(options, kept)
-    await this.ready(key, options, limit)
+    if (at === PUT_IF) await this.ready(key, options, limit)
     const { good, unsure } = await this.call(at.call, key, options, limit, {
       write: true,
       isMerged: /** @type {any} */ (options)?.[IS_MERGED],
@@ -309,7 +361,9 @@ class Requests {
 
   /** @param {Entry} entry @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
   async #replace(entry, data, options, limit) {
-    await this.ready(entry.keyBytes, options, limit)
+    // Without a context, the table's kind must be certain, because the put would overwrite in a serial table.
+    if (inside(entry).context.length) await this.tryReady(entry.keyBytes, options, limit)
+    else await this.ready(entry.keyBytes, options, limit)
     if (this.serial) { // A plain put with an empty context would overwrite any value written since the read.
       if (await this.replaceIfUnchanged(entry, data, options, limit)) return
       throw new Rejected('nothing was written, because the key has changed since the entry was read: read it again, or use update()', CODES.CONFLICT)
@@ -374,7 +428,7 @@ class Requests {
    * @returns {Promise<boolean>}
    */
   async removeRead(key, entry, options, limit) {
-    if (entry) await this.ready(key, options, limit)
+    if (entry) await this.tryReady(key, options, limit)
     const context = entry && inside(entry).context
     const call = this.call('remove', key, options, limit, {
       write: true,

@@ -50,6 +50,10 @@ class Ring {
   #separators = new Map()
   #token = xxh3
   #longest = HASHED_BYTES_MAX
+  /** Whether the client's data centre has had a member in any ring so far. */
+  #hasSeenDatacentre = false
+  /** @type {string | undefined} why calls are rejected, if the application has named a data centre that does not exist */
+  misconfigured
 
   /**
    * The names of the serial tables.
@@ -87,6 +91,10 @@ class Ring {
     }))
     this.#members = advertised.filter(one => readable(one.address))
     this.datacentre ??= advertised.find(one => one.node === teller)?.datacentre
+    const centres = new Set(advertised.map(one => one.datacentre))
+    this.#hasSeenDatacentre ||= centres.has(this.datacentre ?? '')
+    this.misconfigured = this.#hasSeenDatacentre || !this.datacentre ? undefined
+      : `no node is in the data centre ${this.datacentre}: set the datacentre option to one of ${[...centres].sort().join(', ')}`
     const remote = advertised.filter(one => one.datacentre !== this.datacentre)
     this.remote = new Set(remote.length < advertised.length ? remote.map(one => one.node) : [])
     const tokenFunction = String(ring[api.RingResponse.token_function] ?? '') || RELEASED_FUNCTIONS.get(String(ring[api.RingResponse.partitioner]))

@@ -42,12 +42,14 @@ class Store {
     }
     this.#caller = inMemory ? new MemoryCaller(list[0], chosen) : new Caller(chosen)
     this.consistency = options.consistency
+    this.ownersOnly = options.ownersOnly
   }
 
   /** @param {string} name @param {any} [options] */
   table(name, options = {}) {
     check(options, 'table')
-    return new Table(this.#caller, name, { ...options, consistency: options.consistency ?? this.consistency })
+    const { consistency = this.consistency, ownersOnly = this.ownersOnly } = options
+    return new Table(this.#caller, name, { ...options, consistency, ownersOnly })
   }
 
   /** @param {{ timeout?: number, signal?: AbortSignal }} [options] */
@@ -60,6 +62,7 @@ class Store {
       fields: writer => {
         writer.bytes(api.HelloRequest.client, Buffer.from(CLIENT))
         writer.i32(api.HelloRequest.api_version, api.API_VERSION)
+        writer.flag(api.HelloRequest.omit_newest_value, true)
       }
     }, limit))
     return true

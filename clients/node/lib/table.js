@@ -19,7 +19,7 @@ const { keyBytes } = require('./values.js')
 const { watchGroup, watchKey } = require('./watch.js')
 
 /** @typedef {import('./limit.js').Limit} Limit */
-/** @typedef {{ timeout?: number, signal?: AbortSignal, consistency?: string | number }} CallOptions */
+/** @typedef {{ timeout?: number, signal?: AbortSignal, consistency?: string | number, ownersOnly?: boolean }} CallOptions */
 /** @typedef {CallOptions & { ttl?: number, ttlMs?: number }} WriteOptions */
 /** @typedef {import('./lists.js').ListOptions} ListOptions */
 
@@ -189,13 +189,13 @@ class Table {
     }))
     const [first] = items.values()
     await this.#requests.withHook('putMany', () => this.#batches(options).put([...items.values()], async () => {
-      if (first) await this.#requests.limited(options, limit => this.#requests.ready(first.key, options, limit))
+      if (first) await this.#requests.limited(options, limit => this.#requests.tryReady(first.key, options, limit))
     }))
   }
 
   /** @param {WriteOptions | undefined} options */
   #batches(options) {
-    return new Batches(this.#requests.caller, this.#requests.kind, { ...this.#requests.options, ...options })
+    return new Batches(this.#requests, options)
   }
 
   /** @param {ListOptions} [options] */

@@ -1,7 +1,7 @@
 // What the client has learned about each table, such as whether it is serial.
 
 const { Contention } = require('./contention.js')
-const { NotAuthorized } = require('./errors.js')
+const { doomsWrite, NotAuthorized } = require('./errors.js')
 const { Streaks } = require('./lock-streaks.js')
 
 const UNREAD_MS = 60_000 // how long writes skip the read of the causal context after a read was denied for lack of permission
@@ -39,33 +39,45 @@ class Tables {
 
   /**
    * Runs the read of the causal context that a put or a remove needs. Returns undefined if the write should overwrite without a context
-   * instead. That is the case if the client lacks the read permission, and in a serial table, where a context would make the write
-   * conditional.
+   * instead. That is the case if the read fails for a reason that need not fail the write, and in a serial table, where a context would
+   * make the write conditional.
    * @template T
    * @param {string} table
    * @param {() => Promise<T>} read
+   * @param {boolean} [required] whether the write must fail if the read does
    */
-  async before(table, read) {
-    if (this.serial.has(table) || (this.unread.get(table) ?? 0) > performance.now()) return undefined
+  async before(table, read, required) {
+    if (this.serial.has(table) || (!required && (this.unread.get(table) ?? 0) > performance.now())) return undefined
     try {
       const found = await read()
       return this.serial.has(table) ? undefined : found
     } catch (why) {
-      if (!(why instanceof NotAuthorized)) throw why
-      this.unread.set(table, performance.now() + UNREAD_MS)
+      if (required || doomsWrite(why)) throw why
+      this.noteFailedRead(table, why)
       return undefined
     }
+  }
+
+  /**
+   * Remembers a read that was denied for lack of permission. After any other failure, the next write reads again.
+   * @param {string} table
+   * @param {unknown} why
+   */
+  noteFailedRead(table, why) {
+    if (why instanceof NotAuthorized) this.unread.set(table, performance.now() + UNREAD_MS)
   }
 
   /**
    * Returns why a write that may have been applied must not be retried, or undefined if a retry is safe.
    * @param {string} table
    * @param {boolean | undefined} overwrites
+   * @param {boolean} hasOlderNode whether a node runs a release in which a retry can replace a newer value
    */
-  unsafe(table, overwrites) {
+  unsafe(table, overwrites, hasOlderNode) {
     if (this.serial.has(table)) return undefined // A retry is safe in a serial table, which never applies a write twice.
     if (this.latestWins.get(table)) return 'it was not retried, because in a last_write_wins table a retry could overwrite a newer value'
-    return overwrites ? 'it was not retried, because without the read permission a retry could overwrite a newer value' : undefined
+    if (!hasOlderNode || (!overwrites && this.latestWins.has(table))) return undefined
+    return 'it was not retried, because it was sent without a read, and nodes before 0.16.0 could let a retry overwrite a newer value'
   }
 }
 

@@ -13,6 +13,8 @@ const { expiryOf, Waiter } = require('./waiter.js')
 const [VALUE, WRITTEN, EXPIRES] = [api.VersionValue.value, api.VersionValue.written_us, api.VersionValue.expires_us]
 /** @type {Found} */
 const ABSENT = { versions: [], context: Buffer.alloc(0) }
+/** A watch reads with a strict quorum, because a degraded read could report a removal or an older value. */
+const STRICT = { ownersOnly: true }
 
 /**
  * Returns a fingerprint of a key's values, write times and expiry times. It is empty for a missing key.
@@ -40,7 +42,7 @@ async function persistently(requests, dedicated, read) {
 
 /** @param {Requests} requests @param {Dedicated} dedicated @param {Buffer} key @returns {Promise<Found>} */
 async function get(requests, { options }, key) {
-  const good = await requests.limited(options, limit => requests.find(key, options, limit))
+  const good = await requests.limited(options, limit => requests.find(key, { ...options, ...STRICT }, limit))
   return { versions: good[api.GetResponse.values], context: good[api.GetResponse.context] }
 }
 
@@ -68,7 +70,7 @@ async function * watchKey(requests, dedicated, key) {
 async function readGroup(requests, dedicated, prefix, known) {
   /** @type {Map<string, Found>} */
   const group = new Map([...known.keys()].map(name => [name, ABSENT]))
-  for (const cursor = new Cursor(requests, { ...dedicated.options, prefix }); !cursor.ended;) {
+  for (const cursor = new Cursor(requests, { ...dedicated.options, ...STRICT, prefix }); !cursor.ended;) {
     for (const one of await cursor.next()) {
       group.set(one[api.ScanEntry.key].toString('latin1'), { versions: one[api.ScanEntry.values], context: one[api.ScanEntry.context] })
     }

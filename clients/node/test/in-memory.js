@@ -1,8 +1,9 @@
 // Tests of behaviour specific to the Node.js library, on its in-memory store. tests/process/cases_node_and_go.py runs this file.
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
-import { connect, KeyTaken, OutOfBounds, Rejected } from '../index.js'
+import { CODES, connect, KeyTaken, OutOfBounds, Rejected, Unavailable } from '../index.js'
 import { sessionStore } from '../express-session.js'
+import { MemoryCaller } from '../lib/memory.js'
 
 let stores = 0
 
@@ -116,6 +117,74 @@ withMockedTimers('the session store works although no timer fires, and clear() u
   assert.deepEqual(calls, ['scan', 'multi_get', 'multi_put', 'multi_get'])
   await ask('set', 'id-7', { cookie: { originalMaxAge: 60_000 }, user: 7 })
   assert.equal(await ask('length'), 0)
+})
+
+/** Runs `work` with a session store whose requests first pass through `intercept`, which may throw. */
+async function withSessions(intercept, work) {
+  const { store, table } = await open()
+  const sessions = sessionStore({ Store: class {} }, { store, table: 't' })
+  const ask = (name, ...given) => new Promise((resolve, reject) => sessions[name](...given, (why, found) => why ? reject(why) : resolve(found)))
+  await ask('set', 'id', { cookie: { originalMaxAge: 60_000 }, user: 'ann' })
+  const { call } = MemoryCaller.prototype
+  MemoryCaller.prototype.call = async function (request, limit) {
+    intercept(request)
+    return call.call(this, request, limit)
+  }
+  try {
+    await work(ask, table)
+  } finally {
+    MemoryCaller.prototype.call = call
+  }
+}
+
+test("the session store reads only from replicas, and writes with the table's quorum", async () => {
+  const seen = new Set()
+  await withSessions(request => seen.add(`${request.call} ${request.ownersOnly}`), async ask => {
+    const data = await ask('get', 'id')
+    const { now } = Date
+    Date.now = () => now() + 30_000 // A touch is sent only once the session has aged.
+    await ask('touch', 'id', data).finally(() => { Date.now = now })
+    await ask('set', 'other', { cookie: { originalMaxAge: 60_000 }, user: 'bob' })
+    await ask('destroy', 'id')
+    await ask('clear')
+  })
+  assert.deepEqual([...seen].sort(), ['get true', 'multi_get true', 'multi_put undefined', 'put undefined', 'scan true'])
+})
+
+test('a logout or a save fails if its read does, whereas a plain put overwrites', async () => {
+  const writes = []
+  const refuseReads = request => {
+    if (request.write) writes.push(request.overwrites)
+    else if (request.call !== 'scan') throw new Unavailable('too few replicas', CODES.UNAVAILABLE)
+  }
+  await withSessions(refuseReads, async (ask, table) => {
+    await assert.rejects(ask('destroy', 'id'), Unavailable)
+    await assert.rejects(ask('set', 'id', { cookie: { originalMaxAge: 60_000 }, user: 'bob' }), Unavailable)
+    await assert.rejects(ask('clear'), Unavailable)
+    assert.deepEqual(writes, [])
+    await table.put('plain', 1)
+    assert.deepEqual(writes, [true])
+  })
+})
+
+test('a logout in a full table does not remove without a context either', async () => {
+  const calls = []
+  const refuse = ({ call }) => {
+    if (calls.push(call) > 1) throw new Unavailable('refused', call === 'put' ? CODES.NO_SPACE : CODES.UNAVAILABLE)
+  }
+  await withSessions(refuse, ask => assert.rejects(ask('destroy', 'missing'), Unavailable))
+  assert.deepEqual(calls, ['get', 'put', 'get'])
+})
+
+test('ownersOnly is inherited from the store and the table, and no read is degraded', async () => {
+  const seen = []
+  await withSessions(request => seen.push(request.ownersOnly), async () => {
+    const { store, table } = await open(undefined, { ownersOnly: true })
+    const sloppy = store.table('t', { ownersOnly: false })
+    const entries = [await table.get('a'), await sloppy.get('a'), ...await sloppy.getMany(['a'], { ownersOnly: true })]
+    assert.deepEqual([seen, entries.map(entry => entry.degraded)], [[true, false, true], [false, false, false]])
+    await assert.rejects(table.get('a', { ownersOnly: 'yes' }), Rejected)
+  })
 })
 
 test('waiters acquire a lock in order even if earlier waiters give up', async () => {

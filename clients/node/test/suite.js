@@ -48,6 +48,7 @@ const shown = entry => ({
   ...entry.written && { written_ms: Number(entry.written) },
   ...entry.expires && { expires_ms: Number(entry.expires) }
 })
+const read = entry => ({ ...shown(entry), degraded: entry.degraded })
 const watched = entry => ({
   key: text(entry.keyBytes),
   ...entry.siblings.length > 1 && !tableOptions.merge
@@ -75,8 +76,9 @@ const listed = ({ prefix, from_key: from, to_key: to, reverse, limit, after }, o
 })
 
 const work = {
-  connect({ nodes, timeout_ms: timeout, values, merge, consistency, datacentre, trace, addresses, tls, hooks }) {
-    store = connect(nodes, { timeout, consistency, datacentre, addresses, tls, around, trace: () => trace, onCall: event => events.push(event), ...hooks && FAILING })
+  connect({ nodes, timeout_ms: timeout, values, merge, consistency, owners_only: ownersOnly, datacentre, trace, addresses, tls, hooks }) {
+    store = connect(nodes, { timeout, consistency, ownersOnly, datacentre, addresses, tls, around, trace: () => trace,
+      onCall: event => events.push(event), ...hooks && FAILING })
     tableOptions = { ...values && { values }, ...merge && { merge: MERGES[merge] } }
   },
   async get(c, table, options) {
@@ -84,7 +86,7 @@ const work = {
     try {
       const entry = await table.get(bytes(c.key), { ...options, touchMs: c.touch_s && c.touch_s * 1000 })
       remember(entry)
-      return { ...shown(entry), ...c.default !== undefined && { or: text(entry.valueOr(c.default)) } }
+      return { ...read(entry), ...c.default !== undefined && { or: text(entry.valueOr(c.default)) } }
     } catch (why) {
       if (why instanceof SiblingsError) remember(why.entry)
       throw why
@@ -139,7 +141,7 @@ const work = {
     return signal.reason instanceof LockLost
   },
   release: c => locks.get(c.name).release(),
-  get_many: async (c, table, options) => (await table.getMany(c.keys.map(bytes), options)).map(shown),
+  get_many: async (c, table, options) => (await table.getMany(c.keys.map(bytes), options)).map(read),
   put_many: (c, table, options) => table.putMany(c.items.map(([key, one]) => [bytes(key), value(one)]), options),
   async scan(c, table, options) {
     const found = []
@@ -221,6 +223,7 @@ async function answer(c) {
     const options = {
       ...c.timeout_ms && { timeout: c.timeout_ms },
       ...c.consistency && { consistency: c.consistency },
+      ...c.owners_only !== undefined && { ownersOnly: c.owners_only },
       ...c.ttl_s !== undefined && { ttl: c.ttl_s },
       ...c.cancel_ms && { signal: AbortSignal.timeout(c.cancel_ms) },
       ...c.given_up && { signal: AbortSignal.abort(new DOMException('given up', 'TimeoutError')) }
