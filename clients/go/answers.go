@@ -33,7 +33,13 @@ type found struct {
 	written   int64         // the write time of a put_if in a serial table, in microseconds since 1970
 	sum       *int64        // the new value of a CRDT counter or an increment, if the node reports it
 	expiresIn time.Duration // the remaining TTL of an incremented key, or 0 if the node does not report it
+
+	degraded, hasDegraded bool // the node's flag for a degraded read, and whether it has sent one
+	lacksOwners           bool // whether fewer replicas responded than the consistency level required
 }
+
+// isDegraded reports whether fallback nodes made up the quorum of a read. Nodes before 1.0.0 do not send the flag.
+func (f *found) isDegraded() bool { return f.degraded || !f.hasDegraded && f.lacksOwners }
 
 // failure is an error that a node has returned, decoded from the Thrift struct StoreError.
 type failure struct {
@@ -75,10 +81,11 @@ func (r *reader) items(read func() found) (all []found) {
 }
 
 // layout has the Thrift field IDs of a response, with 0 for a field that the response lacks.
-type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome, begins, ends, lacking, expiresIn int }
+type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome, begins, ends, lacking, expiresIn, degraded int }
 
 var layouts = map[string]layout{
-	"get":       {versions: getResponseValues, context: getResponseContext, epoch: getResponseAchieved, wins: getResponseLatestWins, serial: getResponseSerial},
+	"get": {versions: getResponseValues, context: getResponseContext, epoch: getResponseAchieved, wins: getResponseLatestWins,
+		serial: getResponseSerial, degraded: getResponseDegraded},
 	"put":       {context: putResponseContext, epoch: putResponseAchieved, sum: putResponseSum},
 	"remove":    {context: removeResponseContext, epoch: removeResponseAchieved, yes: removeResponseFound},
 	"put_if":    {yes: putIfResponseStored, context: putIfResponseContext, epoch: putIfResponseAchieved, written: putIfResponseWrittenUs},
@@ -101,7 +108,9 @@ func (r *reader) response(call string) (f found) {
 		case at.context:
 			f.context = r.bytes()
 		case at.epoch:
-			f.epoch, f.timing = r.achieved()
+			f.epoch, f.timing, f.lacksOwners = r.achieved()
+		case at.degraded:
+			f.degraded, f.hasDegraded = r.flag(), true
 		case at.yes:
 			f.yes = r.flag()
 		case at.items:
@@ -172,12 +181,12 @@ func (r *reader) entry() (f found) {
 }
 
 // itemLayout has the Thrift field IDs of a MultiGetItem, a MultiPutItem or a StoreError.
-type itemLayout struct{ status, key, versions, context, code, reason, detail, safe, after, landed, achieved int }
+type itemLayout struct{ status, key, versions, context, code, reason, detail, safe, after, landed, achieved, degraded int }
 
 var (
 	gotItem = itemLayout{status: multiGetItemStatus, key: multiGetItemKey, versions: multiGetItemValues, context: multiGetItemContext,
 		code: multiGetItemErrorCode, detail: multiGetItemDetail, safe: multiGetItemRetrySafe, after: multiGetItemRetryAfterMs,
-		achieved: multiGetItemAchieved, reason: multiGetItemReason}
+		achieved: multiGetItemAchieved, reason: multiGetItemReason, degraded: multiGetItemDegraded}
 	writtenItem = itemLayout{status: multiPutItemStatus, key: multiPutItemKey, context: multiPutItemContext, code: multiPutItemErrorCode,
 		detail: multiPutItemDetail, safe: multiPutItemRetrySafe, after: multiPutItemRetryAfterMs, landed: multiPutItemMayHaveLanded,
 		achieved: multiPutItemAchieved, reason: multiPutItemReason}
@@ -215,8 +224,10 @@ func (r *reader) item(at *itemLayout) (f found) {
 		case at.after:
 			bad.afterMs = r.i32()
 		case at.achieved:
-			_, f.timing = r.achieved()
+			_, f.timing, f.lacksOwners = r.achieved()
 			bad.timing = f.timing
+		case at.degraded:
+			f.degraded, f.hasDegraded = r.flag(), true
 		case at.landed:
 			landed = 0
 			if r.flag() {

@@ -32,6 +32,8 @@ const (
 	levelAny             = 10
 	statusOk             = 1
 
+	achievedOwners    = 2
+	achievedNeeded    = 5
 	achievedEpoch     = 7
 	achievedServerUs  = 9
 	achievedWaitCause = 10
@@ -53,8 +55,9 @@ const (
 	changesResponseCaughtUp       = 6
 	changesResponseUnreachable    = 8
 
-	consistencyLevel    = 1
-	consistencyReplicas = 2
+	consistencyLevel      = 1
+	consistencyReplicas   = 2
+	consistencyOwnersOnly = 4
 
 	createTableRequestName      = 1
 	createTableRequestReplicas  = 2
@@ -77,9 +80,11 @@ const (
 	getResponseAchieved   = 4
 	getResponseLatestWins = 5
 	getResponseSerial     = 6
+	getResponseDegraded   = 8
 
-	helloRequestClient     = 1
-	helloRequestApiVersion = 2
+	helloRequestClient          = 1
+	helloRequestApiVersion      = 2
+	helloRequestOmitNewestValue = 3
 
 	helloResponseApiVersion    = 2
 	helloResponseNode          = 5
@@ -110,6 +115,7 @@ const (
 	multiGetItemRetrySafe    = 8
 	multiGetItemRetryAfterMs = 9
 	multiGetItemReason       = 10
+	multiGetItemDegraded     = 12
 
 	multiGetRequestKeys    = 2
 	multiGetRequestOptions = 3

@@ -25,7 +25,10 @@ type Options struct {
 	Timeout time.Duration
 	// Consistency applies to all tables. The default is each table's own setting.
 	Consistency Consistency
-	// Datacentre is the data centre whose nodes are tried first. The default is that of the first node that responds.
+	// OwnersOnly requests a strict quorum in all tables; see Table.OwnersOnly. If it is false, each table's own setting applies.
+	OwnersOnly bool
+	// Datacentre is the data centre whose nodes are tried first. The default is that of the first node that responds. Calls fail with
+	// ErrRejected if no node is in it.
 	Datacentre string
 	// Connections is the maximum number of connections to each node, 64 by default. Each serves one call at a time; further calls wait.
 	Connections int
@@ -145,7 +148,11 @@ func (s *Store) Ping(ctx context.Context) error {
 // Table opens a table whose values are byte slices. Wrap it with JSON, Text or Values for other types.
 func (s *Store) Table(name string) *Table[[]byte] {
 	same := func(value []byte) ([]byte, error) { return value, nil }
-	return &Table[[]byte]{caller: s.caller, name: name, level: s.caller.options.Consistency, encode: same, decode: same}
+	t := &Table[[]byte]{caller: s.caller, name: name, level: quorum{Consistency: s.caller.options.Consistency}, encode: same, decode: same}
+	if s.caller.options.OwnersOnly {
+		return t.OwnersOnly(true)
+	}
+	return t
 }
 
 // Consistency is a consistency level: one of the named levels, or a number such as Replicas(2).
@@ -167,17 +174,26 @@ var (
 // Replicas returns the consistency level at which count replicas must respond.
 func Replicas(count int) Consistency { return Consistency{level: levelCount, replicas: count} }
 
-func (c Consistency) write(w *writer, write bool) {
-	if c == (Consistency{}) {
+// quorum says how many nodes must respond to a request, and whether fallback nodes count. Its zero value stands for the table's settings.
+type quorum struct {
+	Consistency
+	ownersOnly, hasOwnersOnly bool
+}
+
+func (c quorum) write(w *writer, write bool) {
+	if c == (quorum{}) {
 		return
 	}
-	if c == Any && !write {
-		c = One
+	if c.Consistency == Any && !write {
+		c.Consistency = One
 	}
 	w.structure(requestOptionsConsistency)
 	w.i32(consistencyLevel, c.level)
 	if c.level == levelCount {
 		w.i32(consistencyReplicas, c.replicas)
+	}
+	if c.hasOwnersOnly {
+		w.boolean(consistencyOwnersOnly, c.ownersOnly)
 	}
 	w.stop()
 }

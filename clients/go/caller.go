@@ -21,6 +21,8 @@ const (
 	callMax    = time.Minute
 	unreadFor  = time.Minute // how long writes skip the read of the causal context after a read was denied for lack of permission
 	logPause   = time.Minute // the minimum interval between two log lines about a node
+
+	safeRetriesSince = 12 // the first API version in which a marked retry never replaces a newer value
 )
 
 // The table's name has the same field ID in every request, and so has the key in every single-key request.
@@ -33,7 +35,7 @@ type request struct {
 	routed      bool                       // whether this is a single-key request, which is routed by its key
 	group       func(*ring) (string, bool) // for a scan or a batch within one key group, returns the partition key to route by
 	options     int                        // the ID of the RequestOptions field
-	level       Consistency
+	level       quorum
 	fields      func(w *writer, h *hello) // writes the fields that precede the options, except for the table and the key
 	after       func(w *writer)           // writes the fields that follow the options
 	write       bool
@@ -103,6 +105,30 @@ type limit struct {
 	urgent bool
 	// If abort is set, heartbeats are sent to a node that is slow to respond, and abort is called if they show that the node hangs.
 	abort context.CancelFunc
+	// If this is the limit of a preliminary read, which precedes a write that can do without it, the deadline of the whole call.
+	callEnd time.Time
+}
+
+func (l *limit) isPreliminary() bool { return !l.callEnd.IsZero() }
+
+// rank orders the calls that wait for a connection. A preliminary read must not overtake the writes of earlier calls.
+func (l *limit) rank() time.Time {
+	if l.isPreliminary() {
+		return l.callEnd
+	}
+	return l.end
+}
+
+// preliminary returns the limit of a preliminary read, which gets half of the remaining time.
+func (l *limit) preliminary() *limit {
+	half := *l
+	half.end, half.callEnd = l.end.Add(-l.left()/2), l.end
+	return &half
+}
+
+// givesUpAt reports whether a node's error ends the request, although it is transient.
+func (l *limit) givesUpAt(code Code) bool {
+	return l.isPreliminary() && (code == CodeUnavailable || code == CodeTimedOut)
 }
 
 func (l *limit) left() time.Duration { return time.Until(l.end) }
@@ -138,6 +164,9 @@ type caller struct {
 	locks      lockQueues
 	streaks    streaks
 
+	greeted     chan struct{} // closed when the first node has responded
+	greetedOnce sync.Once
+
 	budget atomic.Int64
 	// Whether an address that has never responded has timed out. This suggests that the client is outside the cluster's network, and cannot
 	// reach the addresses that the nodes advertise.
@@ -152,7 +181,7 @@ type caller struct {
 }
 
 func newCaller(addresses []string, options Options) *caller {
-	c := &caller{options: options}
+	c := &caller{options: options, greeted: make(chan struct{})}
 	c.closing, c.close = context.WithCancel(context.Background())
 	c.budget.Store(budgetMax)
 	c.contention.queues, c.contention.windows = map[subject]*updateQueue{}, map[subject]lastUpdate{}
@@ -198,6 +227,28 @@ func (c *caller) limit(ctx context.Context) (*limit, error) {
 	return &limit{ctx: ctx, end: end, share: c.share(end.Sub(now))}, nil
 }
 
+// limits returns a function that begins each request of a batch.
+func (c *caller) limits(ctx context.Context) func() (*limit, error) {
+	return func() (*limit, error) { return c.limit(ctx) }
+}
+
+// preliminaryLimits is like limits for preliminary reads. If the context has a deadline, all reads share half of the time until then.
+func (c *caller) preliminaryLimits(ctx context.Context) func() (*limit, error) {
+	end, has := ctx.Deadline()
+	end = end.Add(-time.Until(end) / 2)
+	return func() (*limit, error) {
+		l, err := c.limit(ctx)
+		if err != nil {
+			return nil, err
+		}
+		half := l.preliminary()
+		if has {
+			half.end = earlier(end, l.end)
+		}
+		return half, nil
+	}
+}
+
 // newID returns a request ID. It begins with the current time, because a serial table remembers only recent IDs. From the time, the table
 // can tell whether an unknown ID is new or may have been forgotten.
 func newID() ([]byte, error) {
@@ -216,12 +267,13 @@ func (c *caller) isSerial(table string) bool {
 
 // unsafe returns why a write that may have been applied must not be retried, or the empty string if a retry is safe.
 func (c *caller) unsafe(q *request) string {
+	_, isKindKnown := c.wins.Load(q.table)
 	switch {
 	case c.isSerial(q.table): // A retry is safe in a serial table, which never applies a write twice.
 	case c.latestWins(q.table):
 		return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value"
-	case q.overwrites:
-		return "it was not retried, because without the read permission a retry could overwrite a newer value"
+	case (q.overwrites || !isKindKnown && !q.operation) && c.hasNodeBefore(safeRetriesSince):
+		return "it was not retried, because it was sent without a read, and nodes before 0.16.0 could let a retry overwrite a newer value"
 	}
 	return ""
 }
@@ -237,13 +289,31 @@ func (c *caller) mayNotRead(table string) bool {
 	return is && time.Now().Before(until.(time.Time))
 }
 
-// refusesReads reports whether the read before a write has failed for lack of permission, and remembers it if so.
-func (c *caller) refusesReads(table string, err error) bool {
-	if !errors.Is(err, ErrNotAuthorized) {
+// tolerates reports whether a write can go ahead although the read before it has failed with err. It remembers a read that was denied for
+// lack of permission. After any other failure, the next write reads again.
+func (c *caller) tolerates(ctx context.Context, table string, err error) bool {
+	known, is := err.(*Error)
+	if !is || known.Code == CodeInvalidRequest || known.Code == CodeNotFound || ctx.Err() != nil || c.isClosed() {
 		return false
 	}
-	c.unread.Store(table, time.Now().Add(unreadFor))
+	if known.Code == CodeNotAuthorized {
+		c.unread.Store(table, time.Now().Add(unreadFor))
+	}
 	return true
+}
+
+// withheld returns why a request must not be sent, given what a new connection has revealed, or nil if it may be sent.
+func (c *caller) withheld(q *request) *lost {
+	if why := c.ring.Load().misconfigured; why != "" {
+		c.doubt(0) // The next call fetches the ring again, because the data centre may have been added by then.
+		return &lost{why: why, final: true, refusal: &failure{code: CodeInvalidRequest, detail: why}}
+	}
+	if q.repeated { // The retry may have reached the first node of an older release that this client has met.
+		if why := c.unsafe(q); why != "" {
+			return &lost{why: why, final: true}
+		}
+	}
+	return nil
 }
 
 func (c *caller) pause(l *limit, wait time.Duration) error {
@@ -281,7 +351,17 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 	if soon := time.Now().Add(farOpening); c.far.Load() && !n.known.Load() && soon.Before(until) && c.knowsOne() {
 		patience = soon
 	}
-	made, why := n.acquire(l.ctx, patience)
+	var rival chan struct{}
+	if c.far.Load() && !isDone(c.greeted) {
+		// No node has responded yet and one address has been silent, so others may be silent too. Use the first that responds.
+		rival = c.greeted
+		for _, one := range c.ring.Load().nodes {
+			if one != n {
+				one.greet(l.share)
+			}
+		}
+	}
+	made, why := n.acquire(l.ctx, patience, rival)
 	if why != nil {
 		return nil, 0, why
 	}
@@ -300,6 +380,10 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 	if isGuess && c.ring.Load().epoch > 0 { // The ring arrived while this call was connecting, so choose the node again.
 		n.release(made, true)
 		return nil, 0, errAgain
+	}
+	if why := c.withheld(q); why != nil {
+		n.release(made, true)
+		return nil, 0, why
 	}
 	made.out.begin(q.call, made.next())
 	q.put(&made.out, &made.hello, until, trace)
@@ -371,6 +455,15 @@ func (c *caller) choose(q *request, asked []*node, knownFirst, urgent bool) *nod
 		last = nodes[from]
 	}
 	return last
+}
+
+func isDone(signal <-chan struct{}) bool {
+	select {
+	case <-signal:
+		return true
+	default:
+		return false
+	}
 }
 
 func contains(nodes []*node, wanted *node) bool {

@@ -199,6 +199,9 @@ func (d *dedicated) exchange(l *limit, n *node, q *request, trace string, out *f
 			return nil, 0, errAgain
 		}
 	}
+	if why := c.withheld(q); why != nil {
+		return nil, 0, why
+	}
 	if q.local && c.ring.Load().remote[made.hello.node] {
 		return nil, 0, &lost{why: "the node is in another data centre", busy: true}
 	}

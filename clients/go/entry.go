@@ -16,6 +16,8 @@ type Entry[T any] struct {
 	Written, Expires time.Time
 	// Siblings are the distinct values that were read. There are several after concurrent writes.
 	Siblings []T
+	// Degraded means that fallback nodes made up the quorum of the read, which may therefore have missed an acknowledged write or removal.
+	Degraded bool
 
 	store      *caller // The entry was read from this store, table and key, and its causal context is valid only for them.
 	table, key string
@@ -119,7 +121,7 @@ func (s span) ttl(w *writer, id int) {
 
 // entry decodes a response into an Entry. If there are siblings and no merge function, it returns the entry together with ErrSiblings.
 func (t *Table[T]) entry(key string, f found) (*Entry[T], error) {
-	out := &Entry[T]{Key: key, key: key, store: t.caller, table: t.name, context: f.context, Exists: len(f.versions) > 0}
+	out := &Entry[T]{Key: key, key: key, store: t.caller, table: t.name, context: f.context, Exists: len(f.versions) > 0, Degraded: f.isDegraded()}
 	written, last := int64(0), version{}
 	for _, one := range f.versions {
 		if one.written > last.written || one.written == last.written && bytes.Compare(one.value, last.value) >= 0 {

@@ -115,6 +115,8 @@ type Error struct {
 	why    string
 	cause  error                                // context.Canceled or context.DeadlineExceeded
 	settle func(context.Context) (found, error) // asks whether the write was applied; set only for a single-key write to a serial table
+
+	isStored bool // whether the write was certainly applied, so that only its result is unknown
 }
 
 // Reason returns one of the Reason constants, or else the name of the code, such as "timed_out". It is empty if there is no code.
@@ -128,7 +130,7 @@ func (e *Error) Reason() Reason {
 func (e *Error) Error() string {
 	var out strings.Builder
 	out.WriteString("ashlar: ")
-	if e.kind == ErrOutcomeUnknown {
+	if e.kind == ErrOutcomeUnknown && !e.isStored {
 		out.WriteString(e.kind.Error() + ": ")
 	}
 	out.WriteString(e.why)

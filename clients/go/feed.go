@@ -168,10 +168,10 @@ func (f *Follower[T]) judgeNode(page *found) {
 func (f *Follower[T]) request() *request {
 	q := &request{call: "changes", table: f.table.name, options: changesRequestOptions}
 	q.group = func(*ring) (string, bool) { return f.route, true }
-	if f.table.level == Quorum || f.table.level == LocalQuorum {
-		q.level = f.table.level
+	if level := f.table.level.Consistency; level == Quorum || level == LocalQuorum {
+		q.level.Consistency = level
 	}
-	q.local = q.level != Quorum // A feed position that was issued at the level LocalQuorum is rejected by other data centres.
+	q.local = q.level.Consistency != Quorum // A feed position that was issued at the level LocalQuorum is rejected by other data centres.
 	// A request without a feed position is never a long poll. If it failed after waiting, its retry would start later and miss changes.
 	if f.feed.Since != nil && !f.feed.UntilCaughtUp {
 		q.wait = waitMax

@@ -131,6 +131,7 @@ func (c *caller) adoptRing(now ring, teller string) bool {
 			now.datacentre = one.datacentre
 		}
 	}
+	now.checkDatacentre(before)
 	now.findRemote()
 	now.clean(c.options.Addresses)
 	known := map[string]*node{}

@@ -14,7 +14,7 @@ const itemBytes = 1024 // an upper bound on the protocol overhead of one item
 type item struct {
 	key            string
 	value, context []byte
-	overwrites     bool // whether the write has no causal context; this is the same for all items of a batch
+	overwrites     bool // whether the write has no causal context
 }
 
 // fitting returns how many of the leading items fit into one request.
@@ -33,8 +33,8 @@ func (h *hello) fitting(items []item) int {
 }
 
 // all sends the items in as many requests as the node's limits require, and retries those that fail. failed maps the keys that never
-// succeeded to their errors, and err is set if the batch failed as a whole.
-func (t *Table[T]) all(ctx context.Context, call string, items []item, write func(w *writer, items []item)) (out []found,
+// succeeded to their errors, and err is set if the batch failed as a whole. begin returns the limit of each request.
+func (t *Table[T]) all(begin func() (*limit, error), call string, items []item, write func(w *writer, items []item)) (out []found,
 	failed map[string]error, err error) {
 	out, failed = make([]found, 0, len(items)), map[string]error{}
 	var id []byte // All requests share one ID, so that nodes recognise an item that is retried.
@@ -45,11 +45,7 @@ func (t *Table[T]) all(ctx context.Context, call string, items []item, write fun
 	}
 	for len(out) < len(items) {
 		// Each request of the batch gets the full timeout, because a batch may be of any size.
-		var part []found
-		l, err := t.caller.limit(ctx)
-		if err == nil {
-			part, err = t.part(l, call, id, items[len(out):], write, failed)
-		}
+		part, err := t.part(begin, call, id, items[len(out):], write, failed)
 		if err != nil && len(out) > 0 { // Earlier requests of the batch have succeeded, so the error must list the remaining items.
 			for _, one := range items[len(out):] {
 				failed[one.key] = err
@@ -63,7 +59,12 @@ func (t *Table[T]) all(ctx context.Context, call string, items []item, write fun
 	return out, failed, nil
 }
 
-func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write func(*writer, []item), failed map[string]error) ([]found, error) {
+func (t *Table[T]) part(begin func() (*limit, error), call string, id []byte, items []item, write func(*writer, []item),
+	failed map[string]error) ([]found, error) {
+	l, err := begin()
+	if err != nil {
+		return nil, err
+	}
 	var out []found
 	var open []int // the indices of the items that have no final response yet
 	unsure, answered := map[int]bool{}, false
@@ -72,7 +73,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 		options = multiPutRequestOptions
 	}
 	for pause := firstPause; ; {
-		q := &request{call: call, table: t.name, options: options, level: t.level, write: id != nil, id: id, overwrites: items[0].overwrites}
+		q := &request{call: call, table: t.name, options: options, level: t.level, write: id != nil, id: id}
 		q.group = func(r *ring) (string, bool) { return r.groupOfAll(t.name, items) }
 		q.fields = func(w *writer, h *hello) {
 			if out == nil {
@@ -84,11 +85,12 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			sent := make([]item, len(open))
 			for at, place := range open {
 				sent[at] = items[place]
+				q.overwrites = q.overwrites || sent[at].overwrites
 			}
 			write(w, sent)
 		}
 		for _, place := range open {
-			q.repeated = q.repeated || unsure[place]
+			q.repeated, q.overwrites = q.repeated || unsure[place], q.overwrites || items[place].overwrites
 		}
 		answer, lost, err := t.caller.send(l, q)
 		if known, is := err.(*Error); is && answered {
@@ -120,7 +122,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			bad := *one.failure
 			unsure[place] = unsure[place] || lost || q.write && bad.landed
 			failed[items[place].key] = &Error{Code: bad.code, reason: bad.reason, kind: kindOf(bad.code, unsure[place]), why: bad.detail}
-			if bad.code.passing() && !(unsure[place] && t.caller.unsafe(q) != "") {
+			if bad.code.passing() && !l.givesUpAt(bad.code) && !(unsure[place] && t.caller.unsafe(q) != "") {
 				again = append(again, place)
 				if told := time.Duration(bad.afterMs) * time.Millisecond; told > wait {
 					wait = told
@@ -130,7 +132,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 		if len(again) < len(open) {
 			// Some items succeeded, so the others may have failed only because the response was full. Retry them with a fresh timeout.
 			if pause = firstPause; len(again) > 0 {
-				if l, err = t.caller.limit(l.ctx); err != nil {
+				if l, err = begin(); err != nil {
 					return out, nil // The errors of the remaining items are already in failed.
 				}
 			}
@@ -186,7 +188,7 @@ func (t *Table[T]) GetMany(ctx context.Context, keys ...string) (entries []*Entr
 	for at, key := range keys {
 		items[at].key = key
 	}
-	answers, failed, err := t.all(ctx, "multi_get", items, writeKeys)
+	answers, failed, err := t.all(t.caller.limits(ctx), "multi_get", items, writeKeys)
 	if err == nil {
 		err = summary(failed, len(items))
 	}
@@ -258,7 +260,7 @@ func (t *Table[T]) putAll(ctx context.Context, items []item, expiry span) (map[s
 	if err != nil {
 		return nil, err
 	}
-	_, failed, err := t.all(ctx, "multi_put", ready, func(w *writer, items []item) {
+	_, failed, err := t.all(t.caller.limits(ctx), "multi_put", ready, func(w *writer, items []item) {
 		w.list(multiPutRequestItems, typeStruct, len(items))
 		for _, one := range items {
 			w.text(putItemKey, one.key)
@@ -282,39 +284,42 @@ func (t *Table[T]) putAll(ctx context.Context, items []item, expiry span) (map[s
 	return failed, nil
 }
 
-// prepared reads the causal context of each item, and returns the items that are ready to write and the errors of the failed reads. It
-// reads nothing without read permission, or in a serial table, where a context would make the write conditional. The items then overwrite.
-func (t *Table[T]) prepared(ctx context.Context, items []item) (ready []item, unread map[string]error, err error) {
-	if len(items) > 0 && !t.caller.mayNotRead(t.name) && !t.isSerial() {
-		ready, unread, err = t.withContexts(ctx, items)
-		if !t.caller.refusesReads(t.name, err) && !t.isSerial() {
-			return ready, unread, err
+// prepared reads the causal context of each item. It returns the items to write, and the errors of those that cannot be written. An item
+// overwrites if its read has failed for a reason that need not fail the write.
+func (t *Table[T]) prepared(ctx context.Context, items []item) (ready []item, doomed map[string]error, err error) {
+	before, unread, err := t.contexts(ctx, items)
+	if err != nil && !t.caller.tolerates(ctx, t.name, err) {
+		return nil, nil, err
+	}
+	ready, doomed = make([]item, 0, len(items)), map[string]error{}
+	for at, one := range items {
+		why := unread[one.key]
+		if why != nil && !t.caller.tolerates(ctx, t.name, why) {
+			doomed[one.key] = why
+			continue
 		}
+		if one.overwrites = why != nil || before == nil || t.isSerial(); !one.overwrites {
+			one.context = before[at].context
+		}
+		ready = append(ready, one)
 	}
-	for at := range items {
-		items[at].overwrites = true
-	}
-	return items, nil, nil
+	return ready, doomed, nil
 }
 
-func (t *Table[T]) withContexts(ctx context.Context, items []item) (ready []item, unread map[string]error, err error) {
-	l, err := t.caller.limit(ctx)
+// contexts reads the items before they are written. It reads nothing without read permission, or in a serial table, where a context would
+// make the write conditional.
+func (t *Table[T]) contexts(ctx context.Context, items []item) (before []found, unread map[string]error, err error) {
+	isSkipped := func() bool { return len(items) == 0 || t.caller.mayNotRead(t.name) || t.isSerial() }
+	if isSkipped() {
+		return nil, nil, nil
+	}
+	begin := t.caller.preliminaryLimits(ctx)
+	l, err := begin()
 	if err == nil {
-		err = t.ready(l, items[0].key)
+		err = t.tryReady(l, items[0].key)
 	}
-	if err != nil || t.isSerial() {
+	if err != nil || isSkipped() {
 		return nil, nil, err
 	}
-	before, unread, err := t.all(ctx, "multi_get", items, writeKeys)
-	if err != nil {
-		return nil, nil, err
-	}
-	ready = make([]item, 0, len(items))
-	for at, one := range items {
-		if unread[one.key] == nil {
-			one.context = before[at].context
-			ready = append(ready, one)
-		}
-	}
-	return ready, unread, nil
+	return t.all(begin, "multi_get", items, writeKeys)
 }

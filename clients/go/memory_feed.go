@@ -76,7 +76,7 @@ func (m *memory) await(l *limit, q *request, wanted map[int]any) (out found, err
 	m.Lock()
 	defer m.Unlock()
 	for end := time.Now().Add(q.wait); ; {
-		out, err = m.answer(q.call, q.level, wanted)
+		out, err = m.answer(q.call, q.level.Consistency, wanted)
 		hasNews := len(out.items) > 0 || out.ends || q.call != "changes" && out.yes
 		if q.wait == 0 || err != nil || hasNews || !time.Now().Before(end) {
 			return out, err

@@ -52,3 +52,26 @@ func TestInMemoryStoresShareCopiesOfValuesOnlyIfTheirAddressesMatch(t *testing.T
 		t.Fatal(count, scan.Err())
 	}
 }
+
+func TestOwnersOnlyIsIndependentOfTheConsistencyLevel(t *testing.T) {
+	store, err := Open("memory://strict", Options{OwnersOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx := context.Background()
+	if _, err := store.CreateTable(ctx, "serial", NewTable{Resolver: "serial"}); err != nil {
+		t.Fatal(err)
+	}
+	strict := Text(store.Table("serial")).With(Quorum)
+	for wanted, table := range map[bool]*Table[string]{true: strict, false: strict.OwnersOnly(false)} {
+		var w writer
+		table.level.write(&w, false)
+		sent := (&reader{data: w.data[3:]}).fields()
+		if sent[consistencyOwnersOnly] != wanted || sent[consistencyLevel] != levelQuorum {
+			t.Error(wanted, sent)
+		}
+		if entry, err := table.Get(ctx, "ann"); err != nil || entry.Degraded {
+			t.Error(entry, err)
+		}
+	}
+}

@@ -26,7 +26,7 @@ const (
 type place struct {
 	caller *caller
 	table  string
-	level  Consistency
+	level  quorum
 	key    string
 	path   []string
 	steps  *[]step // inside Map.Together, the list that collects the changes
@@ -193,6 +193,7 @@ func (t *Table[T]) Register(key string) *Register { return &Register{t.place(key
 func (t *Table[T]) Map(key string) *Map { return &Map{t.place(key)} }
 
 // Add adds a number, which may be negative, and returns the new value. Inside Together it returns 0, because nothing has been sent yet.
+// If the increment was stored but the new value cannot be read, the error is an ErrOutcomeUnknown that says so. Do not repeat that call.
 func (c *Counter) Add(ctx context.Context, by int64) (now int64, err error) {
 	one := step{c.path, increment, binary.AppendVarint(nil, by)}
 	if c.steps != nil {
@@ -213,13 +214,17 @@ func (c *Counter) Add(ctx context.Context, by int64) (now int64, err error) {
 	defer done()
 	inner := *c
 	inner.within = true
-	total, err := inner.Value(rest)
+	total, exists, err := inner.value(rest)
+	if err == nil && !exists {
+		err = &Error{Code: CodeUnavailable, why: "the replicas that responded do not have the counter"}
+	}
 	if err != nil {
 		made := &Error{why: err.Error(), cause: err}
 		if known := (*Error)(nil); errors.As(err, &known) {
 			*made = *known
 		}
-		made.kind, made.why = ErrOutcomeUnknown, "the counter was changed, but its new value could not be read: "+made.why
+		made.kind, made.isStored = ErrOutcomeUnknown, true
+		made.why = "the increment was stored and must not be repeated, but the counter's new value could not be read: " + made.why
 		return 0, made
 	}
 	return total, nil
@@ -227,15 +232,21 @@ func (c *Counter) Add(ctx context.Context, by int64) (now int64, err error) {
 
 // Value returns the counter's value, or 0 if it does not exist.
 func (c *Counter) Value(ctx context.Context) (sum int64, err error) {
+	sum, _, err = c.value(ctx)
+	return sum, err
+}
+
+func (c *Counter) value(ctx context.Context) (sum int64, exists bool, err error) {
 	if len(c.path) > 0 {
 		inner, name, err := c.part(ctx)
-		return inner.Counters[name], err
+		sum, exists = inner.Counters[name]
+		return sum, exists, err
 	}
 	data, err := c.read(ctx, "counter")
 	if err == nil && data != nil {
 		err = json.Unmarshal(data, &sum)
 	}
-	return sum, err
+	return sum, data != nil, err
 }
 
 func each(path []string, verb byte, elements []string) (steps []step) {

@@ -40,6 +40,7 @@ type lost struct {
 	sent    bool
 	busy    bool     // whether the node is not at fault, as when the pool was full or the call was cancelled
 	refusal *failure // the error with which the node answered hello, if any
+	final   bool     // whether the client has withheld the request, and must not send it to any other node either
 }
 
 func (l *lost) Error() string { return l.why }
@@ -55,6 +56,7 @@ type node struct {
 	known   atomic.Bool  // whether the node has ever responded
 	version atomic.Int32 // the API version that the node reported in its last hello, or 0 if it has not responded yet
 
+	greeting  atomic.Bool // whether greet is opening a connection
 	heartbeat heartbeat
 
 	mutex     sync.Mutex
@@ -140,7 +142,7 @@ func (n *node) failing() bool {
 // turn waits until the call may use one of the node's connections, at most until its deadline. Timing out here does not count as a failure
 // of the node. Unless stay is set, turn returns errAgain if the node fails in the meantime and another node is healthy.
 func (n *node) turn(l *limit, stay bool) *lost {
-	mine := n.turns.ask(l.end)
+	mine := n.turns.ask(l.rank())
 	if mine == nil {
 		return nil
 	}
@@ -179,8 +181,8 @@ type opening struct {
 }
 
 // acquire returns an idle or new connection. The call must first have obtained a connection slot from turn, and must hand the connection
-// back with release.
-func (n *node) acquire(ctx context.Context, until time.Time) (*connection, *lost) {
+// back with release. If rival is closed before a new connection is ready, acquire returns errAgain.
+func (n *node) acquire(ctx context.Context, until time.Time, rival <-chan struct{}) (*connection, *lost) {
 	if found := n.pop(); found != nil {
 		return found, nil
 	}
@@ -206,15 +208,20 @@ func (n *node) acquire(ctx context.Context, until time.Time) (*connection, *lost
 	n.mutex.Unlock()
 	timer := time.NewTimer(time.Until(until))
 	defer timer.Stop()
+	isOvertaken := false
 	select {
 	case <-coming.done:
+	case <-rival:
+		isOvertaken = true
 	case <-timer.C:
 	case <-ctx.Done():
 	}
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	if n.opening[coming] {
-		coming.wanted = false
+		if coming.wanted = false; isOvertaken {
+			return nil, errAgain
+		}
 		return nil, &lost{why: noConnection, busy: ctx.Err() != nil}
 	}
 	if coming.err != nil {
@@ -223,6 +230,22 @@ func (n *node) acquire(ctx context.Context, until time.Time) (*connection, *lost
 	}
 	n.busy[coming.made] = true
 	return coming.made, nil
+}
+
+// greet opens a connection in the background, and adds it to the pool.
+func (n *node) greet(wait time.Duration) {
+	if !n.greeting.CompareAndSwap(false, true) {
+		return
+	}
+	go func() {
+		defer n.greeting.Store(false)
+		l := &limit{ctx: n.caller.closing, end: time.Now().Add(wait)}
+		if n.turn(l, true) == nil {
+			if made, why := n.acquire(l.ctx, l.end, nil); why == nil {
+				n.release(made, true)
+			}
+		}
+	}()
 }
 
 func (n *node) open(coming *opening, until time.Time) {
@@ -361,6 +384,7 @@ func (n *node) connect(until time.Time) (*connection, *lost) {
 		n.version.Store(int32(made.hello.apiVersion))
 		if n.noteResponse(); !n.known.Swap(true) {
 			n.answered()
+			n.caller.greetedOnce.Do(func() { close(n.caller.greeted) })
 		}
 		return made, nil
 	}
@@ -386,6 +410,7 @@ func (c *connection) greet(ctx context.Context, until time.Time) *lost {
 func (w *writer) greet() {
 	w.text(helloRequestClient, "ashlar-go "+Version)
 	w.i32(helloRequestApiVersion, apiVersion)
+	w.flag(helloRequestOmitNewestValue)
 }
 
 // reason returns the message of a socket error without its addresses, because the node's address already precedes it in an Error.

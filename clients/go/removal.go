@@ -67,6 +67,14 @@ func (r *removal) removeRead(ctx context.Context, key string, read found) (bool,
 	return was, err
 }
 
+func (r *removal) removeUnread(ctx context.Context, key string) (bool, error) {
+	l, err := r.table.caller.limit(ctx)
+	if err != nil {
+		return false, err
+	}
+	return r.table.removeUnread(l, key)
+}
+
 // listed removes the versions that the cursor lists, and stops at the first error.
 func (r *removal) listed(ctx context.Context, c *cursor) error {
 	for !c.ended && r.stopped == nil {
@@ -86,13 +94,16 @@ func (r *removal) listed(ctx context.Context, c *cursor) error {
 // keys removes the current values of the keys, and records in r.failed every key that may not have been removed.
 func (r *removal) keys(ctx context.Context, keys []string) {
 	var read map[string]found
-	if r.begun >= removedAlone {
+	isAlone := r.begun < removedAlone
+	if !isAlone {
 		read = r.read(ctx, keys)
 	}
 	r.each(len(keys), func(at int) (bool, error) {
 		one, isRead := read[keys[at]]
-		if !isRead {
+		if isAlone {
 			return r.table.removeNow(ctx, keys[at], true)
+		} else if !isRead {
+			return r.removeUnread(ctx, keys[at])
 		} else if len(one.versions) == 0 {
 			return false, nil
 		}
@@ -108,7 +119,7 @@ func (r *removal) keys(ctx context.Context, keys []string) {
 	})
 }
 
-// read reads the keys in one batch. A key whose read failed is left out; it is read again just before its removal, and any error is
+// read reads the keys in one batch. A key whose read failed is left out; it is removed without a context, and any error is
 // reported then.
 func (r *removal) read(ctx context.Context, keys []string) map[string]found {
 	t := r.table
@@ -119,7 +130,7 @@ func (r *removal) read(ctx context.Context, keys []string) map[string]found {
 	for at, key := range keys {
 		items[at].key = key
 	}
-	answers, failed, _ := t.all(ctx, "multi_get", items, writeKeys)
+	answers, failed, _ := t.all(t.caller.preliminaryLimits(ctx), "multi_get", items, writeKeys)
 	read := map[string]found{}
 	for at, one := range answers {
 		if failed[keys[at]] == nil {

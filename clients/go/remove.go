@@ -17,8 +17,7 @@ func (t *Table[T]) removeNow(ctx context.Context, key string, skipsMissing bool)
 	}
 	before, blind, err := t.before(l, key)
 	if blind {
-		out, err := t.overwrite(l, t.request("remove", key, removeRequestOptions, nil))
-		return out.yes, err
+		return t.removeUnread(l, key)
 	}
 	exists := len(before.versions) > 0
 	if err != nil || !exists && (skipsMissing || len(before.context) == 0) {
@@ -29,6 +28,12 @@ func (t *Table[T]) removeNow(ctx context.Context, key string, skipsMissing bool)
 		return false, nil
 	}
 	return was && exists, err
+}
+
+// removeUnread removes the key's current value without a causal context.
+func (t *Table[T]) removeUnread(l *limit, key string) (bool, error) {
+	out, err := t.overwrite(l, t.request("remove", key, removeRequestOptions, nil))
+	return out.yes, err
 }
 
 // RemoveEntry removes the version that the entry was read from. In a serial table it returns false if the key has changed since.
@@ -49,7 +54,7 @@ func (t *Table[T]) RemoveEntry(ctx context.Context, e *Entry[T]) (was bool, err 
 }
 
 func (t *Table[T]) remove(l *limit, key string, context []byte) ([]byte, bool, error) {
-	if err := t.ready(l, key); err != nil {
+	if err := t.tryReady(l, key); err != nil {
 		return nil, false, err
 	}
 	q := t.request("remove", key, removeRequestOptions, func(w *writer) { w.bytes(removeRequestContext, context) })

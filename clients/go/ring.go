@@ -19,6 +19,24 @@ type ring struct {
 	tables           map[string]ringTable // the tables that are serial or have key groups
 	nodes            []*node              // the members, followed by the seeds that are not members
 	whole            bool                 // whether all member addresses and token ranges were valid; if not, the ring is fetched again
+
+	hasSeenDatacentre bool   // whether the client's data centre has had a member in this or an earlier ring
+	misconfigured     string // why calls are rejected, if the application has named a data centre that does not exist
+}
+
+// checkDatacentre sets misconfigured unless the client's data centre has a member, or had one in an earlier ring.
+func (r *ring) checkDatacentre(before *ring) {
+	var names []string
+	named := map[string]bool{}
+	for _, one := range r.members {
+		if !named[one.datacentre] {
+			named[one.datacentre], names = true, append(names, one.datacentre)
+		}
+	}
+	if r.hasSeenDatacentre = before.hasSeenDatacentre || named[r.datacentre]; !r.hasSeenDatacentre && r.datacentre != "" {
+		sort.Strings(names)
+		r.misconfigured = "no node is in the data centre " + r.datacentre + ": set Options.Datacentre to one of " + strings.Join(names, ", ")
+	}
 }
 
 // has reports whether the node is a member.

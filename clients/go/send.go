@@ -29,6 +29,7 @@ type setback struct {
 	why       string
 	wait      time.Duration // the pause before the next attempt
 	throttled bool          // whether the node is healthy but overloaded, and has said when to retry
+	givesUp   bool          // whether the node's response ends a preliminary read
 }
 
 // send sends a request, retrying and failing over until it succeeds, fails permanently or reaches its deadline. unsure means that an
@@ -54,6 +55,9 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 		if bad == nil {
 			s.succeeded(n)
 			return out, s.unsure, nil
+		}
+		if bad.lost != nil && bad.lost.final {
+			return found{}, s.unsure, s.failure(bad.why, bad)
 		}
 		s.tries = append(s.tries, Try{n.address, bad.why})
 		s.blame(n, bad)
@@ -106,7 +110,7 @@ func (s *sending) ask(out *found) (*node, *setback) {
 			noteTiming(s.l.ctx, out.timing)
 		}
 		bad := s.setback(refusal, fault)
-		if s.options.OnCall != nil {
+		if s.options.OnCall != nil && (fault == nil || !fault.final) {
 			event := Event{Call: s.q.call, Table: s.q.table, Node: n.address, Try: len(s.tries) + 1, Duration: time.Since(began), Bytes: sent}
 			if bad != nil {
 				event.Failed, event.Code = true, bad.code
@@ -140,6 +144,7 @@ func (s *sending) setback(refusal *failure, fault *lost) *setback {
 		bad.code, bad.why, bad.wait = refusal.code, refusal.detail, time.Duration(refusal.afterMs)*time.Millisecond
 		bad.reason = refusal.reason
 		bad.throttled = fault == nil && bad.code == CodeOverloaded && bad.wait > 0
+		bad.givesUp = fault == nil && s.l.givesUpAt(bad.code)
 		if bad.code == CodeNotFound && s.isNew(s.q.table) {
 			bad.code, bad.reason = CodeUnavailable, ""
 		}
@@ -181,6 +186,8 @@ func (s *sending) reasonToStop(bad *setback) string {
 		return "the store was closed"
 	case bad.code != 0 && !bad.code.passing():
 		return "the node rejected the request"
+	case bad.givesUp:
+		return "the read before the write failed"
 	}
 	if s.isBound() {
 		if _, known := s.ring.Load().placeOf(s.q); !known {

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// Table is a table whose values have the type T. It is immutable: Merge, Latest and With return a copy.
+// Table is a table whose values have the type T. It is immutable: Merge, Latest, With and OwnersOnly return a copy.
 type Table[T any] struct {
 	caller *caller
 	name   string
-	level  Consistency
+	level  quorum
 	encode func(T) ([]byte, error)
 	decode func([]byte) (T, error)
 	merge  func([]T) (T, error)
@@ -54,7 +54,15 @@ func (t *Table[T]) Latest() *Table[T] {
 // With returns a copy of the table with another consistency level: names.With(ashlar.Quorum).Get(ctx, "ann").
 func (t *Table[T]) With(level Consistency) *Table[T] {
 	out := *t
-	out.level = level
+	out.level.Consistency = level
+	return &out
+}
+
+// OwnersOnly returns a copy of the table whose requests have a strict quorum (true) or a sloppy one (false), whatever the table's own
+// setting is. In a strict quorum only replicas count, so a read fails instead of being degraded.
+func (t *Table[T]) OwnersOnly(isStrict bool) *Table[T] {
+	out := *t
+	out.level.ownersOnly, out.level.hasOwnersOnly = isStrict, true
 	return &out
 }
 
@@ -101,13 +109,13 @@ func (t *Table[T]) readContext(l *limit, key string) (found, error) {
 }
 
 // before reads the causal context that a put or a remove needs. Its result blind is true if the write should instead overwrite without a
-// context. That is the case if the client lacks the read permission, and in a serial table, where a context would make the write
-// conditional.
+// context. That is the case if the read fails for a reason that need not fail the write, and in a serial table, where a context would make
+// the write conditional.
 func (t *Table[T]) before(l *limit, key string) (out found, blind bool, err error) {
 	if t.isSerial() || t.caller.mayNotRead(t.name) {
 		return out, true, nil
 	}
-	if out, err = t.readContext(l, key); t.caller.refusesReads(t.name, err) || err == nil && out.serial {
+	if out, err = t.readContext(l.preliminary(), key); t.caller.tolerates(l.ctx, t.name, err) || err == nil && out.serial {
 		return out, true, nil
 	}
 	return out, false, err
@@ -138,6 +146,14 @@ func (t *Table[T]) ready(l *limit, key string) error {
 	return err
 }
 
+// tryReady is like ready, for a write that can do without the read. The write then relies on the ring, which names the serial tables.
+func (t *Table[T]) tryReady(l *limit, key string) error {
+	if err := t.ready(l.preliminary(), key); !t.caller.tolerates(l.ctx, t.name, err) {
+		return err
+	}
+	return nil
+}
+
 // Get reads a key. A missing key is not an error: the entry's Exists is false. If there are siblings and no merge function, Get returns
 // the entry together with ErrSiblings.
 func (t *Table[T]) Get(ctx context.Context, key string) (e *Entry[T], err error) {
@@ -155,9 +171,6 @@ func (t *Table[T]) Get(ctx context.Context, key string) (e *Entry[T], err error)
 
 // write replaces the versions that the context covers, and returns the context of the new value.
 func (t *Table[T]) write(l *limit, key string, value, context []byte, expiry span) ([]byte, error) {
-	if err := t.ready(l, key); err != nil {
-		return nil, err
-	}
 	out, _, err := t.caller.send(l, t.replacing(&putCall, key, value, context, expiry))
 	return out.context, err
 }
@@ -236,7 +249,8 @@ func (t *Table[T]) putOnce(l *limit, key string, data []byte, expiry span) error
 // overwrite sends a put or a remove that has no context.
 func (t *Table[T]) overwrite(l *limit, q *request) (found, error) {
 	q.write, q.overwrites = true, true
-	out, _, err := t.caller.send(l, q)
+	out, unsure, err := t.caller.send(l, q)
+	out.yes = err == nil && (out.yes || unsure && !t.isSerial()) // A lost attempt of a remove may have found the value.
 	return out, err
 }
 
@@ -272,7 +286,11 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 	if err != nil {
 		return err
 	}
-	if err := t.ready(l, e.Key); err != nil {
+	ready := t.tryReady
+	if len(e.context) == 0 { // The table's kind must be certain, because the put would overwrite in a serial table.
+		ready = t.ready
+	}
+	if err := ready(l, e.Key); err != nil {
 		return err
 	}
 	if t.isSerial() { // A plain put with an empty context would overwrite any value written since the read.

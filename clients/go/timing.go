@@ -51,14 +51,20 @@ func noteTiming(ctx context.Context, timing *Timing) {
 }
 
 // achieved decodes the Achieved struct of a response, which has the ring's epoch and, if the node reported one, the request's timing.
-func (r *reader) achieved() (epoch int64, timing *Timing) {
+// lacksOwners means that fewer replicas responded than the consistency level required.
+func (r *reader) achieved() (epoch int64, timing *Timing, lacksOwners bool) {
 	if !r.is(typeStruct) {
-		return 0, nil
+		return 0, nil, false
 	}
 	var told Timing
+	var owners, needed int
 	isTold := false
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
+		case achievedOwners:
+			owners = r.i32()
+		case achievedNeeded:
+			needed = r.i32()
 		case achievedEpoch:
 			epoch = r.i64()
 		case achievedServerUs:
@@ -77,5 +83,5 @@ func (r *reader) achieved() (epoch int64, timing *Timing) {
 		timing = new(Timing) // Allocate only if the node reported a timing, which is rare.
 		*timing = told
 	}
-	return epoch, timing
+	return epoch, timing, owners < needed
 }

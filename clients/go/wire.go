@@ -37,6 +37,12 @@ func (w *writer) i64(id int, v int64) {
 
 func (w *writer) flag(id int) { w.head(typeBool, id); w.data = append(w.data, 1) }
 
+func (w *writer) boolean(id int, v bool) {
+	if w.flag(id); !v {
+		w.data[len(w.data)-1] = 0
+	}
+}
+
 func (w *writer) text(id int, v string) {
 	w.head(typeString, id)
 	w.number(len(v))

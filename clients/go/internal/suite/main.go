@@ -28,6 +28,7 @@ type command struct {
 	ToKey                                                        string `json:"to_key"`
 	GroupBy                                                      string `json:"group_by"`
 	FromNow                                                      bool   `json:"from_now"`
+	OwnersOnly                                                   *bool  `json:"owners_only"`
 	Follow                                                       *bool
 	Since                                                        *string
 	Share                                                        []int
@@ -99,7 +100,7 @@ var (
 
 func connect(c command) error {
 	chosen := ashlar.Options{Timeout: time.Duration(c.TimeoutMs) * time.Millisecond, Datacentre: c.Datacentre, Connections: c.Connections,
-		Consistency: level(c.Consistency), Log: log.New(&logged, "", 0), Addresses: c.Addresses, Around: around,
+		OwnersOnly: c.OwnersOnly != nil && *c.OwnersOnly, Consistency: level(c.Consistency), Log: log.New(&logged, "", 0), Addresses: c.Addresses, Around: around,
 		Trace: func(context.Context) string { return c.Trace }, OnCall: func(e ashlar.Event) {
 			mutex.Lock()
 			defer mutex.Unlock()
@@ -174,6 +175,9 @@ func table(c command) *ashlar.Table[string] {
 	if c.Consistency != nil {
 		t = t.With(level(c.Consistency))
 	}
+	if c.OwnersOnly != nil {
+		t = t.OwnersOnly(*c.OwnersOnly)
+	}
 	return t
 }
 
@@ -186,6 +190,12 @@ func shown(e *ashlar.Entry[string]) answer {
 	if !e.Expires.IsZero() {
 		out["expires_ms"] = e.Expires.UnixMilli()
 	}
+	return out
+}
+
+func read(e *ashlar.Entry[string]) answer {
+	out := shown(e)
+	out["degraded"] = e.Degraded
 	return out
 }
 
@@ -215,7 +225,7 @@ func work(ctx context.Context, c command) (any, error) {
 		} else if err != nil {
 			return nil, err
 		}
-		out := shown(e)
+		out := read(e)
 		if c.Default != nil {
 			out["or"] = textOf(e.Or(bytesOf(*c.Default)))
 		}
@@ -270,7 +280,7 @@ func work(ctx context.Context, c command) (any, error) {
 		found, err := t.GetMany(ctx, c.Keys...)
 		out := []answer{}
 		for _, e := range found {
-			out = append(out, shown(e))
+			out = append(out, read(e))
 		}
 		return out, err
 	case "put_many":
