@@ -142,6 +142,23 @@ TEST_F(Availability, AStrictOverwriteNeedsOnlyAsManyReplicasAsItsWrite) {
     EXPECT_FALSE(cluster->call(1, read).ok());
 }
 
+TEST_F(Availability, AStrictReadExtendsATtlWithTheQuorumOfTheTable) {
+    start();
+    port::CreateTable wanted = new_table("sessions");
+    wanted.table.read = one;
+    wanted.table.write = all;
+    wanted.table.ttl = seconds(100);
+    cluster->at(1).ask({wanted, cluster->at(1).now.steady + seconds(10)});
+    cluster->run(seconds(3));
+    port::Request put = overwriting("new"), touch = get();
+    put.table = touch.table = "sessions";
+    ASSERT_TRUE(cluster->call(1, put).ok());
+    cluster->lose({2});
+    touch.strict = true;
+    touch.item.touch = seconds(1000);
+    EXPECT_GT(cluster->call(1, touch).item.versions.at(0).expires, cluster->at(1).now.wall + seconds(1000));
+}
+
 TEST_F(Availability, ALocalReadDoesNotWaitForSilentReplicasBecauseRemoteOnesAreLeft) {
     cluster.emplace(ClusterOptions{5, 3, "dotted_version_vector", 2});
     ASSERT_TRUE(cluster->put(1, "key", "old", all).ok());

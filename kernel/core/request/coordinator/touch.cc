@@ -53,6 +53,8 @@ bool Touch::prepare(const port::Turn& turn, Operation& op, View entry, const Rea
         is_due ? kit::with_expiry(records.plain(), turn.now.wall, least + Duration{op.touch.us / 4}) : Bytes();
     op.value = later.empty() ? Bytes(entry) : records.are_present() ? records.before(later) : later;
     if (entry.data() != op.gathered.data()) op.gathered.assign(entry);
+    // The request's consistency concerns only the read. A session that is read strictly must still be extended.
+    op.strict = op.strict && table.table->owners_only;
     op.write_level = table.table->write;
     op.write_needs = std::move(*needs);
     op.request = {};
