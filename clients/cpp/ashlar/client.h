@@ -37,6 +37,8 @@ struct Entry {
     bool exists = false;
     std::string context;  ///< The causal context, which determines what a save replaces.
     std::string origin;   ///< Identifies the store and the table that the context belongs to.
+    /// Fallback nodes made up the quorum of the read, so it may have missed an acknowledged write or removal.
+    bool degraded = false;
 };
 
 /// The base class of the library's exceptions. Their messages contain no keys or values.
@@ -85,6 +87,8 @@ struct TableOptions {
     /// Combines siblings into one value. That value expires when the longest-lived sibling would have.
     std::function<std::string(const std::vector<Version>&)> merge = {};
     bool take_latest = false;  ///< Without `merge`, uses the most recent sibling instead of throwing Siblings.
+    /// Whether only replicas count towards a quorum, and no fallback nodes. If unset, the table's setting applies.
+    std::optional<bool> owners_only = {};
 };
 
 /// A set of keys. An empty field does not restrict it.
@@ -128,11 +132,13 @@ public:
     std::string bytes() const;
 
 private:
+    friend class Table;
     void begin(char verb, std::optional<std::string_view> argument = {});
 
     std::vector<std::string> path_;
     std::string steps_;
     std::uint64_t count_ = 0;
+    bool has_sum_ = false;  ///< The last step increments the value itself, and not a field of a map.
 };
 
 /// One event of a change feed.
@@ -212,7 +218,7 @@ class Table {
 public:
     /// Returns an entry even for a missing key. `touch` extends a value's TTL to at least that duration.
     Entry get(const std::string& key, Ttl touch = {}) const;
-    /// Replaces the current value.
+    /// Replaces the current value. Like remove() and their batches, it works even if the key cannot be read.
     void put(const std::string& key, const std::string& value, Ttl ttl = {}) const;
     /// Stores `entry.value` in place of the versions that were read. A serial table rejects this if the key has changed
     /// since the read.
@@ -246,7 +252,9 @@ public:
     /// Follows the table's change feed, which `ashlar table alter TABLE --changes 24h` switches on.
     Stream<Change> changes(const ChangesOptions& options = {}) const;
 
-    /// Changes a CRDT, and returns a counter's new sum if the node reports it. An unknown outcome is not retried.
+    /// Changes a CRDT. An unknown outcome is not retried. An increment of a counter returns the new sum, unless the
+    /// user may not read the table. If the increment was stored but its sum is unavailable, the call throws
+    /// an OutcomeUnknown that says so, and must not be repeated.
     std::optional<std::int64_t> apply(const std::string& key, const CrdtOperation& operation) const;
 
     /// Serial tables only. Stores the value unless the key exists, in which case it returns nothing.

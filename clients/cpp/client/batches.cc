@@ -17,10 +17,7 @@ public:
     void in_parts(const std::function<std::size_t(std::size_t)>& value_bytes,
                   const std::function<void(Indexes)>& work) {
         try {
-            thrift::RequestOptions unused;
-            Retries greeting{unused, Resend::always};
-            if (call_.pool.batch_max == 0 && !keys_.empty())
-                call_.run(greeting, [](thrift::AshlarClient&) { return api.STATUS_OK; });
+            if (call_.pool.batch_max == 0 && !keys_.empty()) call_.connect();
             for (std::size_t next = 0; next < keys_.size(); call_.restart()) work(next_part(next, value_bytes));
             if (failure_) call_.raise(*failure_, is_in_doubt_);
         } catch (const OutcomeUnknown& error) {
@@ -54,6 +51,9 @@ public:
                 }
                 const Fault fault = fault_of_item(answer.items[i]);
                 const bool has_landed = resend != Resend::always && fault.may_have_landed();
+                const std::int32_t code = fault.refusal.error_code;
+                // The write goes ahead without this key's read.
+                if (call_.is_optional() && (fault.is_transient() ? lacks_quorum(code) : !dooms_write(code))) continue;
                 if (fault.is_transient() && (!has_landed || retries.may_resend())) {
                     again.push_back(open[i]);
                     const bool any_landed = summary.may_have_landed || has_landed;
@@ -87,6 +87,7 @@ public:
     }
 
     void mark_done(std::size_t index) { is_done_[index] = true; }
+    bool has_failed(std::size_t index) const { return reasons_.contains(keys_[index]); }
 
 private:
     Indexes next_part(std::size_t& next, const std::function<std::size_t(std::size_t)>& value_bytes) const {
@@ -120,17 +121,18 @@ private:
 };
 
 /// Reads the causal contexts with which these keys should be removed. The result omits a key if the table is serial,
-/// the user may not read the table, or the read was rejected. Such a key must be removed without a context.
+/// if its read failed, or if a degraded read did not find it. Such a key must be removed by itself.
 std::map<std::string, Entry> read_to_remove(const Table& table, const std::vector<std::string>& keys) {
     std::map<std::string, Entry> out;
     Call call(table);
     Batch batch(call, keys);
     const auto on_item = [&](std::size_t i, thrift::MultiGetItem& item) {
+        if (item.values.empty() && is_degraded(item)) return;
         (out[keys[i]] = call.entry(keys[i], item.values, std::move(item.context))).versions.clear();
     };
     try {
-        call.read_if_allowed([&] {
-            if (call.kind(keys.front()) == TableKind::serial) return;
+        call.try_read([&] {
+            if (call.kind(keys.front()) == TableKind::serial || Clock::now() < call.facts.unreadable_until) return;
             batch.in_parts([](std::size_t) { return std::size_t{0}; },
                            [&](const Indexes& part) { batch.read(part, on_item); });
         });
@@ -148,6 +150,7 @@ std::vector<Entry> Table::get_many(const std::vector<std::string>& keys) const {
     std::vector<Entry> out(keys.size());
     const auto on_item = [&](std::size_t i, thrift::MultiGetItem& item) {
         out[i] = call.entry(keys[i], item.values, std::move(item.context));
+        out[i].degraded = is_degraded(item);
         batch.mark_done(i);
     };
     batch.in_parts([](std::size_t) { return std::size_t{0}; }, [&](const Indexes& part) { batch.read(part, on_item); });
@@ -162,13 +165,13 @@ void Table::put_many(const std::map<std::string, std::string>& items, Ttl ttl) c
     Call call(*this);
     Batch batch(call, keys);
     const auto write_part = [&](Indexes part) {
-        // Read the keys first, as put() does. A write that carries a causal context is safe to retry.
+        // Read the keys first, as put() does. A key whose read fails is overwritten.
         std::map<std::size_t, std::string> contexts;
         const auto keep = [&](std::size_t i, thrift::MultiGetItem& item) { contexts[i] = std::move(item.context); };
-        const bool has_contexts = call.read_if_allowed([&] {
-            if (call.kind(keys.front()) != TableKind::serial) batch.read(part, keep);
-        }) && call.facts.kind != TableKind::serial;
-        if (has_contexts) std::erase_if(part, [&](std::size_t i) { return !contexts.contains(i); });
+        call.try_read([&] {
+            if (call.kind(keys.front()) != TableKind::serial) call.try_read([&] { batch.read(part, keep); });
+        });
+        std::erase_if(part, [&](std::size_t i) { return batch.has_failed(i); });
         const auto ask = [&](thrift::AshlarClient& client, const Indexes& open, const thrift::RequestOptions& options) {
             thrift::MultiPutRequest request;
             request.__set_table(name_);
@@ -177,14 +180,14 @@ void Table::put_many(const std::map<std::string, std::string>& items, Ttl ttl) c
                 thrift::PutItem& item = request.items.emplace_back();
                 item.__set_key(keys[i]);
                 item.__set_value(items.at(keys[i]));
-                has_contexts ? item.__set_context(contexts[i]) : item.__set_overwrite(true);
+                contexts.contains(i) ? item.__set_context(contexts[i]) : item.__set_overwrite(true);
                 if (ttl) item.__set_ttl_s(ttl->count());
             }
             thrift::MultiPutResponse out;
             client.multi_put(out, request);
             return out;
         };
-        const Resend resend = has_contexts ? Resend::unless_latest_wins : Resend::if_serial;
+        const Resend resend = contexts.size() == part.size() ? Resend::unless_latest_wins : Resend::if_serial;
         if (!part.empty()) batch.send(part, resend, ask, [&](std::size_t i, const auto&) { batch.mark_done(i); });
     };
     batch.in_parts([&](std::size_t i) { return items.at(keys[i]).size(); }, write_part);

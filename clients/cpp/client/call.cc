@@ -75,8 +75,23 @@ void Call::release() {
 }
 
 void Call::restart() {
-    backoff = {
-        .attempts = std::numeric_limits<int>::max(), .deadline = Clock::now() + options_.timeout, .pause_ms = 10};
+    const auto deadline = Clock::now() + options_.timeout - reserved_.value_or(Clock::duration::zero());
+    backoff = {.attempts = std::numeric_limits<int>::max(), .deadline = deadline, .pause_ms = 10};
+}
+
+void Call::connect() {
+    acquire();
+    if (channel_.is_open()) return;
+    thrift::RequestOptions unused;
+    Retries retries{unused, Resend::always};
+    run(retries, [](thrift::AshlarClient&) { return api.STATUS_OK; });
+}
+
+void set_consistency(thrift::RequestOptions& request, const TableOptions& options, bool is_read) {
+    const Level level = is_read && options.consistency == Level::any ? Level::one : options.consistency;
+    request.consistency.level = static_cast<std::int32_t>(level);
+    if (options.owners_only) request.consistency.__set_owners_only(*options.owners_only);
+    request.__isset.consistency = level != Level::table_default || options.owners_only.has_value();
 }
 
 void Call::run(Retries& retries, const std::function<std::int32_t(thrift::AshlarClient&)>& attempt) {
@@ -85,9 +100,7 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
     thrift::RequestOptions& options = retries.options = {};
     retries.kind = facts.kind;
     if (!is_read) options.__set_request_id(new_request_id());
-    const Level level = is_read && options_.consistency == Level::any ? Level::one : options_.consistency;
-    options.consistency.level = static_cast<std::int32_t>(level);
-    options.__isset.consistency = level != Level::table_default;
+    set_consistency(options, options_, is_read);
     // One attempt gets a quarter of the timeout. The node is given slightly less, so that its own timeout error can
     // still arrive.
     constexpr std::int64_t travel_ms = 100;
@@ -96,6 +109,10 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
         const auto left = std::chrono::duration_cast<milliseconds>(backoff.deadline - Clock::now());
         const std::int64_t span_ms = std::min<std::int64_t>(share_ms, left.count());
         if (span_ms < 2) throw Fault(Fault::Kind::unreachable, "the timeout expired before the request could be sent");
+        // This is checked for each attempt, because a retry may have connected to an older node.
+        retries.nodes_check_retries = !pool.has_met_older_node;
+        if (retries.doubt && !retries.may_resend())
+            throw Fault(Fault::Kind::failed, "a node before 0.16.0 cannot retry this write safely");
         options.__set_timeout_ms(static_cast<std::int32_t>(std::max(span_ms - travel_ms, span_ms * 4 / 5)));
         wire->socket.timeout.deadline = backoff.deadline;
         thrift::AshlarClient client(wire);
@@ -103,12 +120,12 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
     };
     try {
         channel_.timeout = {share_ms, backoff.deadline};
-        channel_.ask(is_read ? Repeat::elsewhere : Repeat::never, once,
-                     [&](const Fault& fault) { return go_on(fault, retries); });
+        const Repeat repeat = !is_read ? Repeat::never : is_optional() ? Repeat::if_unanswered : Repeat::elsewhere;
+        channel_.ask(repeat, once, [&](const Fault& fault) { return go_on(fault, retries); });
     } catch (const Fault& fault) {
         // Later calls should start at another node only if this one did not answer. An error reply is no reason to
         // switch, because every node might reject this request.
-        if (!fault.is_unanswered()) moves_store_ = false;
+        if (!fault.is_unanswered() && !is_optional()) moves_store_ = false;
         // Writes skip their preceding read for a while after a read was denied. If the write is denied as well, try
         // reading again next time, because the user may soon be granted both permissions together.
         if (!is_read && fault.refusal.error_code == api.ERROR_NOT_AUTHORIZED) publish({facts.kind, {}});
@@ -119,6 +136,7 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
 }
 
 bool Call::go_on(const Fault& fault, Retries& retries) {
+    if (is_optional() && lacks_quorum(fault.refusal.error_code)) return false;
     // A table's rate limit applies on every node, so a rate-limited call is first retried on the same node. Such a
     // retry is not charged to the store's retry budget.
     const bool is_limited = fault.refusal.error_code == api.ERROR_OVERLOADED && fault.refusal.retry_after_ms > 0;
@@ -158,24 +176,50 @@ Entry Call::read(const std::string& key, bool without_values, Ttl touch) {
     auto found = send(&thrift::AshlarClient::get, request, Resend::always);
     const TableKind plain = found.latest_wins ? TableKind::latest_wins : TableKind::keeps_siblings;
     publish({found.serial ? TableKind::serial : plain, {}});
-    return entry(key, found.values, std::move(found.context));
+    Entry out = entry(key, found.values, std::move(found.context));
+    out.degraded = is_degraded(found);
+    return out;
 }
 
-bool Call::read_if_allowed(const std::function<void()>& work) {
+bool Call::try_read(const std::function<void()>& work) {
     if (Clock::now() < facts.unreadable_until) return false;
+    const bool is_outermost = !is_optional();
+    if (is_outermost) {
+        connect();  // The write needs a connection too, so the search for a node may take the whole timeout.
+        reserved_ = (backoff.deadline - Clock::now()) / 2;
+        backoff.deadline -= *reserved_;
+    }
+    const auto end_reserve = [&] {
+        if (is_outermost) backoff.deadline += *std::exchange(reserved_, std::nullopt);
+    };
     try {
         work();
-        return true;
-    } catch (const Rejected& error) {
-        if (error.code != api.ERROR_NOT_AUTHORIZED) throw;
+    } catch (const Error& error) {
+        end_reserve();
+        if (dooms_write(error.code)) throw;
+        if (error.code == api.ERROR_NOT_AUTHORIZED) publish({facts.kind, Clock::now() + std::chrono::minutes(1)});
+        return false;
     }
-    publish({facts.kind, Clock::now() + std::chrono::minutes(1)});
-    return false;
+    end_reserve();
+    return true;
 }
 
 TableKind Call::kind(const std::string& key) {
-    if (facts.kind == TableKind::unknown) read(key, true);
+    // A serial table gives a causal context another meaning, so a write with a context must know at least that much.
+    if (facts.kind == TableKind::unknown && !try_read([&] { read(key, true); }) && is_serial_in_ring())
+        facts.kind = TableKind::serial;
     return facts.kind;
+}
+
+bool Call::is_serial_in_ring() {
+    thrift::RequestOptions unused;
+    Retries retries{unused, Resend::always};
+    thrift::RingResponse ring;
+    run(retries, [&](thrift::AshlarClient& client) {
+        client.ring(ring = {}, {});
+        return ring.status;
+    });
+    return std::ranges::any_of(ring.tables, [&](const auto& one) { return one.name == table && one.serial; });
 }
 
 void Call::publish(Pool::TableFacts learnt) {

@@ -41,6 +41,9 @@ public:
     Channel prototype;
     std::size_t connections_max = 0;
     std::atomic<int> batch_max = 0, frame_bytes_max = 0;  ///< a node's limits; 0 before the first handshake
+    /// From this API version on, a node never lets a marked retry replace a newer write.
+    static constexpr int checks_retries_since = 12;
+    std::atomic<bool> has_met_older_node = false;
     /// Limits the retries when all calls fail. A retry costs ten units, and a success earns one.
     static constexpr int budget_max = 10'000;
     std::atomic<int> budget = budget_max;
@@ -55,6 +58,24 @@ void merge_siblings(const TableOptions& options, Entry& entry, bool falls_back_t
 Entry make_entry(std::string origin, std::string key, std::vector<thrift::VersionValue>& values, std::string context);
 /// Throws the Error for a request that ended with this fault and wrote nothing.
 [[noreturn]] void raise_unapplied(const Fault& fault);
+/// Copies the consistency level and `owners_only` of a table into the options of a request.
+void set_consistency(thrift::RequestOptions& request, const TableOptions& options, bool is_read);
+
+/// Whether a write would fail for the same reason as the read before it, which got this ERROR_*.
+inline bool dooms_write(std::int32_t code) {
+    return code == api.ERROR_INVALID_REQUEST || code == api.ERROR_NOT_FOUND;
+}
+
+/// Whether this ERROR_* says that too few replicas have responded.
+inline bool lacks_quorum(std::int32_t code) {
+    return code == api.ERROR_UNAVAILABLE || code == api.ERROR_TIMED_OUT;
+}
+
+/// Whether a response to a get, or an item of a multi_get, is degraded. Nodes before API version 13 send no flag.
+template <class Found>
+bool is_degraded(const Found& found) {
+    return found.__isset.degraded ? found.degraded : found.achieved.owners < found.achieved.needed;
+}
 
 class Call {
 public:
@@ -82,13 +103,19 @@ public:
     /// Hands the connection back to the pool; the next request borrows one again. Call this before running an
     /// application's callback, which may be slow or may need a connection from the same pool.
     void release();
+    /// Opens a connection, unless the call has one.
+    void connect();
     /// Gives the call its whole timeout again.
     void restart();
 
     Entry read(const std::string& key, bool without_values, Ttl touch = {});
-    /// Runs `work`, which reads a causal context for a write. Returns false if the user may not read the table.
-    bool read_if_allowed(const std::function<void()>& work);
-    /// Returns the table's kind. Unless the store knows it already, this reads the given key to find out.
+    /// Runs `work`, whose reads prepare a write that can do without them. They get half of the remaining time, and are
+    /// not retried for lack of a quorum. Returns whether they succeeded, and throws only if the write would fail too.
+    bool try_read(const std::function<void()>& work);
+    /// Whether the current request is part of try_read().
+    bool is_optional() const { return reserved_.has_value(); }
+    /// Returns the table's kind. Unless the store knows it already, this reads the given key to find out. If that read
+    /// fails, the kind of a table that is not serial stays unknown.
     TableKind kind(const std::string& key);
     Entry entry(std::string key, std::vector<thrift::VersionValue>& values, std::string context) const {
         return make_entry(pool.id + table, std::move(key), values, std::move(context));
@@ -103,6 +130,7 @@ public:
 private:
     void acquire();
     bool go_on(const Fault& fault, Retries& retries);
+    bool is_serial_in_ring();
     void publish(Pool::TableFacts learnt);
 
     const TableOptions& options_;
@@ -111,6 +139,7 @@ private:
     Channel::Place first_node_;
     bool moves_store_ = true;  ///< Whether later calls should start at the node that this call used last.
     std::string key_;
+    std::optional<Clock::duration> reserved_;  ///< During try_read(), the time that is held back for the write.
 };
 
 /// Implements Table::remove. With `skips_missing`, as in bulk removals, nothing is sent for a key that seems missing.

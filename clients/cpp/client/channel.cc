@@ -12,6 +12,8 @@ namespace ashlar::client {
 namespace {
 
 constexpr int losses_max = 8;
+/// The shortest time that a node gets for each step of a new connection, however many others remain to be tried.
+constexpr std::int64_t connect_min_ms = 100;
 
 /// Runs `work`, and returns how it failed, if it did.
 std::optional<Fault> fault_of(const std::function<void()>& work) {
@@ -43,6 +45,7 @@ thrift::HelloRequest hello_of(const std::string& program) {
     thrift::HelloRequest out;
     out.__set_client(program + " " ASHLAR_VERSION);
     out.__set_api_version(api.API_VERSION);
+    out.__set_omit_newest_value(true);
     return out;
 }
 
@@ -85,9 +88,10 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
         fault->node = where();
         const bool is_broken = fault->kind > Fault::Kind::unreachable;
         fault->fails_over = is_broken && node_count() > 1 && ++losses_ < losses_max;
-        const bool moves_on = tried < node_count() && Clock::now() < timeout.deadline &&
-                              (is_broken ? repeat == Repeat::elsewhere
-                                         : repeat != Repeat::answer && may_be_served_elsewhere(fault->refusal));
+        const bool may_repeat = is_broken ? repeat == Repeat::elsewhere || repeat == Repeat::if_unanswered
+                                          : (repeat == Repeat::elsewhere || repeat == Repeat::never) &&
+                                                may_be_served_elsewhere(fault->refusal);
+        const bool moves_on = may_repeat && tried < node_count() && Clock::now() < timeout.deadline;
         if (is_broken || moves_on) pass_over(fault->what());
         if (!moves_on) throw *fault;
     }
@@ -97,11 +101,21 @@ void Channel::connect(bool needs_cluster) {
     std::string tried;
     bool has_waiting = false;
     std::set<std::size_t> resolved;
+    const auto began = Clock::now();
+    // Once silent nodes have used up one connect timeout, the untried nodes and the request share the remaining time,
+    // so that the last node is still reached before the deadline.
+    const auto connect_ms = [&](std::size_t untried) {
+        const auto now = Clock::now();
+        if (untried < 2 || now - began < std::chrono::milliseconds(timeout.connect_ms)) return timeout.connect_ms;
+        const std::int64_t left_ms = (timeout.deadline - now) / std::chrono::milliseconds(1);
+        const std::int64_t share_ms = left_ms / static_cast<std::int64_t>(untried + 2);
+        return std::min(timeout.connect_ms, std::max(share_ms, connect_min_ms));
+    };
     for (std::size_t i = 0; i < node_count() && (i == 0 || Clock::now() < timeout.deadline); ++i) {
         bool is_usable = true;
         const auto fault = fault_of([&] {
             if (resolved.insert(at_.endpoint).second) resolve_host();
-            is_usable = open_wire() || !needs_cluster;
+            is_usable = open_wire(connect_ms(node_count() - i)) || !needs_cluster;
         });
         if (!fault && is_usable) return;
         if (fault && fault->kind == Fault::Kind::refused && !fault->is_transient()) {
@@ -117,10 +131,10 @@ void Channel::connect(bool needs_cluster) {
     throw Fault(Fault::Kind::unreachable, "cannot reach any node: " + tried);
 }
 
-bool Channel::open_wire() {
+bool Channel::open_wire(std::int64_t connect_ms) {
     const bool has_others = node_count() > 1, greets = greet && (has_others || greets_only_node);
     Socket::Timeout limit = timeout;
-    if (has_others) limit.connect_ms = std::min(limit.connect_ms, hasty_connect_ms);
+    if (has_others) limit.connect_ms = std::min(connect_ms, hasty_connect_ms);
     wire_ = std::make_shared<Wire>(where(), keys, greets ? limit.for_connecting() : limit);
     if (!greets && hello) wire_->pipeline_hello(*hello);
     return !greets || greet(wire_);

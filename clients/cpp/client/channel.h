@@ -15,9 +15,10 @@ thrift::HelloRequest hello_of(const std::string& program);
 
 /// Says after which failures a call is sent to the next node. Failing to connect always leads to the next node.
 enum class Repeat : std::uint8_t {
-    never,      ///< Only if the node refused the request without applying it.
-    elsewhere,  ///< Also if the connection broke. This is safe for reads.
-    answer      ///< Never, because the call only reads the response to an earlier, pipelined request.
+    never,          ///< Only if the node refused the request without applying it.
+    elsewhere,      ///< Also if the connection broke. This is safe for reads.
+    if_unanswered,  ///< Only if the connection broke. This suits a read that its caller can do without.
+    answer          ///< Never, because the call only reads the response to an earlier, pipelined request.
 };
 
 class Channel {
@@ -42,6 +43,7 @@ public:
     /// Switches to the next node, if there is more than one.
     void move_on();
     void close() { wire_.reset(); }
+    bool is_open() const { return wire_ != nullptr; }
     const Place& at() const { return at_; }
     const Endpoint& where() const;
     /// The nodes that the channel has given up on, each with the reason.
@@ -64,7 +66,7 @@ public:
 private:
     void connect(bool needs_cluster);
     /// Connects to the current node and calls `greet`. Returns false if the node has not joined a cluster.
-    bool open_wire();
+    bool open_wire(std::int64_t connect_ms);
     void resolve_host();
     /// Returns the number of known nodes. An endpoint that has not been resolved counts as one node.
     std::size_t node_count() const;

@@ -17,11 +17,13 @@ void put_blob(std::string& out, std::string_view bytes) {
 
 void CrdtOperation::increment(std::int64_t amount) {
     begin(1);
+    has_sum_ = path_.empty();
     put_varint(steps_, (static_cast<std::uint64_t>(amount) << 1) ^ static_cast<std::uint64_t>(amount >> 63));
 }
 
 void CrdtOperation::begin(char verb, std::optional<std::string_view> argument) {
     ++count_;
+    has_sum_ = false;
     put_varint(steps_, path_.size());
     for (const std::string& name : path_) put_blob(steps_, name);
     steps_.push_back(verb);

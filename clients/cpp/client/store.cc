@@ -34,6 +34,7 @@ Store::Store(const std::string& nodes, const StoreOptions& options) : pool_(std:
         thrift::HelloResponse hello;
         thrift::AshlarClient(wire).hello(hello, hello_of(library_name));
         pool.frame_bytes_max = hello.__isset.frame_bytes_max ? hello.frame_bytes_max : 1 << 20;
+        if (hello.api_version < Pool::checks_retries_since) pool.has_met_older_node = true;
         pool.batch_max = hello.batch_max;
         return hello.epoch != 0;
     };

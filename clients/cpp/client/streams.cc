@@ -19,9 +19,7 @@ PatientChannel own_channel(const Pool& pool, const TableOptions& options, std::s
 thrift::RequestOptions read_options(const TableOptions& options) {
     thrift::RequestOptions out;
     out.__set_timeout_ms(static_cast<std::int32_t>(options.timeout.count()));
-    const Level level = options.consistency == Level::any ? Level::one : options.consistency;
-    out.consistency.level = static_cast<std::int32_t>(level);
-    out.__isset.consistency = level != Level::table_default;
+    set_consistency(out, options, true);
     return out;
 }
 

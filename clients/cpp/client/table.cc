@@ -1,4 +1,6 @@
 // The calls of a table that concern one key, and scans.
+#include <charconv>
+
 #include "client/call.h"
 #include "client/pages.h"
 
@@ -81,11 +83,11 @@ bool put_entry(Call& call, Entry& entry, Ttl ttl) {
 }
 
 /// Reads the key's causal context, which makes a following put or remove safe to retry. Returns nothing if the write
-/// must be sent without a context. That is the case if the user may not read the table, or if the table is serial and
+/// must be sent without a context. That is the case if the read fails, or if the table is serial and
 /// would treat the context as a compare-and-set condition.
 std::optional<Entry> read_to_replace(Call& call, const std::string& key) {
     std::optional<Entry> out;
-    if (call.facts.kind != TableKind::serial) call.read_if_allowed([&] { out = call.read(key, true); });
+    if (call.facts.kind != TableKind::serial) call.try_read([&] { out = call.read(key, true); });
     return call.facts.kind == TableKind::serial ? std::nullopt : out;
 }
 
@@ -126,6 +128,24 @@ bool remove_entry(Call& call, Entry& entry) {
     }
     entry = {entry.key, {}, {}, {}, false, answer.context, entry.origin};
     return answer.found || (call.was_resent && !is_serial);
+}
+
+/// Reads the sum after an increment whose response had none. Returns nothing if the user may not read the table.
+std::optional<std::int64_t> read_sum(Call& call, const std::string& key) {
+    try {
+        const Entry entry = call.read(key, false);
+        const std::string text = entry.exists ? entry.versions.back().value : "";
+        std::int64_t sum = 0;
+        const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), sum);
+        if (problem == std::errc() && end == text.data() + text.size()) return sum;
+        throw Unavailable("the read found no counter with a 64-bit sum");
+    } catch (const Error& error) {
+        if (error.code == api.ERROR_NOT_AUTHORIZED) return std::nullopt;
+        throw OutcomeUnknown(
+            std::string("the increment was stored and must not be repeated, but reading the sum failed: ") +
+                error.what(),
+            error.code, error.reason);
+    }
 }
 
 }  // namespace
@@ -175,7 +195,8 @@ Entry Table::update(const std::string& key, const std::function<std::string(std:
 
 bool remove_key(const Table& table, const std::string& key, bool skips_missing) {
     Call call(table);
-    if (auto old = read_to_replace(call, key)) {
+    // A degraded read may have missed the value, so it is no evidence that there is nothing to remove.
+    if (auto old = read_to_replace(call, key); old && (old->exists || !old->degraded)) {
         if (old->exists) return remove_entry(call, *old);
         // Send the remove even if the key seems missing: a node whose clock is fast reports a live value as expired.
         try {
@@ -231,8 +252,10 @@ std::optional<std::int64_t> Table::apply(const std::string& key, const CrdtOpera
     request.__set_value(operation.bytes());
     request.__set_operation(true);
     request.__set_ttl_s(0);
-    const auto answer = Call(*this).send(&Client::put, request, Resend::never);
-    return answer.__isset.sum ? std::optional(answer.sum) : std::nullopt;
+    Call call(*this);
+    const auto answer = call.send(&Client::put, request, Resend::never);
+    if (answer.__isset.sum) return answer.sum;
+    return operation.has_sum_ ? read_sum(call, key) : std::nullopt;
 }
 
 std::optional<Entry> Table::create(const std::string& key, const std::string& value, Ttl ttl) const {

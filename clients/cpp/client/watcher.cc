@@ -25,6 +25,9 @@ thrift::ScanEntry watched_entry(const std::string& key, const thrift::GetRespons
 }  // namespace
 
 Watcher::Watcher(PatientChannel channel, Subject subject) : channel_(std::move(channel)), subject_(std::move(subject)) {
+    // A degraded read could show a removal, or a return to an older value, that never happened.
+    subject_.options.consistency.__set_owners_only(true);
+    subject_.options.__isset.consistency = true;
     wait_.__set_table(subject_.table);
     wait_.__set_key(subject_.key);
     if (subject_.is_group) wait_.__set_group(true);

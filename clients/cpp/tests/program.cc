@@ -84,6 +84,7 @@ TableOptions table_options(const json::object& command) {
                                               {"all", Level::all},
                                               {"any", Level::any}};
     out.consistency = levels.at(string_in(command, "consistency", string_in(connected, "consistency")));
+    if (has(command, "owners_only")) out.owners_only = command.at("owners_only").as_bool();
     const std::string merge = string_in(connected, "merge");
     out.take_latest = merge == "latest";
     if (merge == "fail") out.merge = [](const auto&) -> std::string { throw Reply{{{"error", "own"}}}; };
@@ -101,6 +102,7 @@ TableOptions table_options(const json::object& command) {
 
 json::value shown(const Entry& entry) {
     json::object out{{"exists", entry.exists}, {"value", entry.value ? text_of(*entry.value) : json::value()}};
+    out["degraded"] = entry.degraded;
     if (entry.exists) out["written_ms"] = entry.versions.back().written.time_since_epoch() / milliseconds(1);
     if (entry.expires && entry.expires != Time::max())
         out["expires_ms"] = entry.expires->time_since_epoch() / milliseconds(1);
@@ -155,6 +157,7 @@ json::value scanned(const Table& table, const json::object& command, const std::
 
 json::object watched(const Entry& entry) {
     json::object out = shown(entry).as_object();
+    out.erase("degraded");
     out["key"] = text_of(entry.key);
     if (!entry.exists || entry.value) return out;
     std::vector<Version> versions = entry.versions;
