@@ -188,6 +188,7 @@ final class Session implements System.Logger {
             default -> table;
         };
         table = command.has("consistency") ? table.withConsistency(Consistency.valueOf(command.text("consistency"))) : table;
+        table = command.has("owners_only") ? table.withOwnersOnly(command.flag("owners_only")) : table;
         return command.has("timeout_ms") ? table.withTimeout(Duration.ofMillis(command.number("timeout_ms"))) : table;
     }
 
@@ -236,6 +237,7 @@ final class Session implements System.Logger {
         Map<String, Object> result = new HashMap<>();
         result.put("exists", entry.exists());
         result.put("value", entry.orElse(null));
+        result.put("degraded", entry.isDegraded());
         entry.written().ifPresent(time -> result.put("written_ms", time.toEpochMilli()));
         entry.expires().ifPresent(time -> result.put("expires_ms", time.toEpochMilli()));
         return result;

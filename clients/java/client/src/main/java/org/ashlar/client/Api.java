@@ -32,6 +32,8 @@ final class Api {
     static final int LEVEL_ANY = 10;
     static final int STATUS_OK = 1;
 
+    static final int ACHIEVED_OWNERS = 2;
+    static final int ACHIEVED_NEEDED = 5;
     static final int ACHIEVED_EPOCH = 7;
     static final int ACHIEVED_SERVER_US = 9;
     static final int ACHIEVED_WAIT_CAUSE = 10;
@@ -40,6 +42,7 @@ final class Api {
 
     static final int CONSISTENCY_LEVEL = 1;
     static final int CONSISTENCY_REPLICAS = 2;
+    static final int CONSISTENCY_OWNERS_ONLY = 4;
 
     static final int GET_REQUEST_TABLE = 1;
     static final int GET_REQUEST_KEY = 2;
@@ -53,9 +56,11 @@ final class Api {
     static final int GET_RESPONSE_ACHIEVED = 4;
     static final int GET_RESPONSE_LATEST_WINS = 5;
     static final int GET_RESPONSE_SERIAL = 6;
+    static final int GET_RESPONSE_DEGRADED = 8;
 
     static final int HELLO_REQUEST_CLIENT = 1;
     static final int HELLO_REQUEST_API_VERSION = 2;
+    static final int HELLO_REQUEST_OMIT_NEWEST_VALUE = 3;
 
     static final int HELLO_RESPONSE_API_VERSION = 2;
     static final int HELLO_RESPONSE_NODE = 5;
@@ -86,6 +91,7 @@ final class Api {
     static final int MULTI_GET_ITEM_RETRY_SAFE = 8;
     static final int MULTI_GET_ITEM_RETRY_AFTER_MS = 9;
     static final int MULTI_GET_ITEM_REASON = 10;
+    static final int MULTI_GET_ITEM_DEGRADED = 12;
 
     static final int MULTI_GET_REQUEST_KEYS = 2;
     static final int MULTI_GET_REQUEST_OPTIONS = 3;

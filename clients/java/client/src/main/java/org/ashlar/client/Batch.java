@@ -31,10 +31,12 @@ final class Batch {
     private final RawTable table;
     private final Operation operation;
     private final Expiry expiry; // null for a read
+    private final boolean precedesWrite;
     private final byte[] id; // All requests share it, so that nodes recognise an item that is retried.
     private List<Item> open; // the items of the current request, or null until a node's limits have decided how many fit
 
-    private Batch(RawTable table, Operation operation, Expiry expiry) {
+    private Batch(RawTable table, Operation operation, Expiry expiry, boolean precedesWrite) {
+        this.precedesWrite = precedesWrite;
         this.table = table;
         this.operation = operation;
         this.expiry = expiry;
@@ -49,14 +51,14 @@ final class Batch {
 
     static List<Item> getAll(RawTable table, Operation operation, Collection<String> keys) {
         List<Item> items = itemsOf(keys);
-        read(table, operation, items);
+        new Batch(table, operation, null, false).send(items);
         throwFailures(items);
         return items;
     }
 
     /** Records the outcome in each item. It throws only if the batch has failed as a whole. */
-    static void read(RawTable table, Operation operation, List<Item> items) {
-        new Batch(table, operation, null).send(items);
+    static void readBeforeWrite(RawTable table, Operation operation, List<Item> items) {
+        new Batch(table, operation, null, true).send(items);
     }
 
     static void putAll(RawTable table, Operation operation, List<Item> items, Expiry expiry) {
@@ -71,7 +73,7 @@ final class Batch {
         throwFailures(items);
     }
 
-    /** Reads the causal contexts if the table needs them, and writes the items whose read has not failed. */
+    /** Reads the causal contexts if the table needs them, and writes the items. One whose read has failed is overwritten. */
     private static void write(RawTable table, Operation operation, List<Item> items, Expiry expiry) {
         if (items.isEmpty()) {
             return;
@@ -79,12 +81,12 @@ final class Batch {
         boolean hasContexts = readContexts(table, operation, items);
         List<Item> ready = new ArrayList<>(items.size());
         for (Item item : items) {
-            if (!hasContexts || item.failure == null) {
-                item.context = hasContexts ? item.result.context : null;
+            if (!hasContexts || item.failure == null || !table.stopsWrite(item.failure)) {
+                item.context = hasContexts && item.failure == null ? item.result.context : null;
                 ready.add(item);
             }
         }
-        new Batch(table, operation, expiry).send(ready);
+        new Batch(table, operation, expiry, false).send(ready);
     }
 
     private static boolean readContexts(RawTable table, Operation operation, List<Item> items) {
@@ -95,10 +97,10 @@ final class Batch {
             if (table.writesBlindly()) {
                 return false;
             }
-            read(table, operation, items);
+            readBeforeWrite(table, operation, items);
             return !table.isSerial();
-        } catch (NotAuthorizedException e) {
-            table.client.tables.recordDeniedRead(table.name);
+        } catch (AshlarException e) {
+            table.tolerate(e);
             return false;
         }
     }
@@ -134,23 +136,27 @@ final class Batch {
         }
     }
 
+    private Deadline newDeadline() {
+        return precedesWrite ? table.forReadBeforeWrite(operation.newDeadline()) : operation.newDeadline();
+    }
+
     /** Sends as many of the items as fit into a request, and returns their number. It throws only if no item has got a response. */
     private int sendPart(List<Item> items) {
         open = null;
-        Deadline deadline = operation.newDeadline();
+        Deadline deadline = newDeadline();
         Request request = request(items);
         List<Response> results = exchange(deadline, request);
         int count = open.size();
         for (long backoff = Dispatch.FIRST_BACKOFF;;) {
             int sent = open.size();
-            long wait = recordResults(request, results);
+            long wait = recordResults(deadline, request, results);
             if (open.isEmpty()) {
                 return count;
             }
             try {
                 if (open.size() < sent) { // The rest may just not have fitted into the response, so it gets a fresh timeout.
                     backoff = Dispatch.FIRST_BACKOFF;
-                    deadline = operation.newDeadline();
+                    deadline = newDeadline();
                 } else {
                     wait = Math.max(wait, Time.jitter(backoff));
                     backoff = Math.min(2 * backoff, Dispatch.MAX_BACKOFF);
@@ -180,7 +186,7 @@ final class Batch {
     }
 
     /** Records the outcome of each open item, and keeps those open that can be retried. Returns the pause that the node asks for. */
-    private long recordResults(Request request, List<Response> results) {
+    private long recordResults(Deadline deadline, Request request, List<Response> results) {
         List<Item> retried = new ArrayList<>();
         long wait = 0;
         for (int i = 0; i < results.size(); i++) {
@@ -191,7 +197,8 @@ final class Batch {
             if (error != null) {
                 item.mayBeApplied |= request.mayBeApplied || request.method.isWrite && error.mayBeApplied();
                 item.failure = AshlarException.of(error.code(), error.reason(), item.mayBeApplied, error.detail(), null);
-                if (error.code().isTransient() && !(item.mayBeApplied && table.client.tables.retryHazard(request) != null)) {
+                boolean isWorthRetrying = error.code().isTransient() && !(deadline.isOptional() && error.code().lacksQuorum());
+                if (isWorthRetrying && !(item.mayBeApplied && table.client.retryHazard(request) != null)) {
                     retried.add(item);
                     wait = Math.max(wait, error.retryAfter());
                 }
@@ -204,7 +211,7 @@ final class Batch {
     private Request request(List<Item> items) {
         Request request = table.request(expiry == null ? Method.MULTI_GET : Method.MULTI_PUT, null);
         request.id = id;
-        request.overwrites = expiry != null && items.get(0).context == null;
+        request.overwrites = expiry != null && items.stream().anyMatch(item -> item.context == null);
         request.isRepeated = open != null && open.stream().anyMatch(item -> item.mayBeApplied);
         request.group = ring -> commonGroup(ring, items);
         request.fields = (out, hello) -> {

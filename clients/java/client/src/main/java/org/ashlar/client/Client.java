@@ -70,6 +70,11 @@ final class Client {
         }
     }
 
+    /** Returns why a write that may have been applied must not be retried, or null if a retry is safe. */
+    String retryHazard(Request write) {
+        return tables.retryHazard(write, router.ring());
+    }
+
     boolean mayIgnoreTouches() {
         return router.ring().anyNode(node -> node.ignoresTouches);
     }

@@ -61,15 +61,10 @@ public final class Consistency {
     }
 
     void write(WireWriter out, boolean isWrite) {
-        if (this == DEFAULT) {
-            return;
-        }
-        out.struct(Api.REQUEST_OPTIONS_CONSISTENCY);
         out.i32(Api.CONSISTENCY_LEVEL, this == ANY && !isWrite ? Api.LEVEL_ONE : level);
         if (level == Api.LEVEL_COUNT) {
             out.i32(Api.CONSISTENCY_REPLICAS, replicas);
         }
-        out.stop();
     }
 
     @Override

@@ -19,7 +19,11 @@ public final class Counter {
         this.key = key;
     }
 
-    /** Adds an amount, which may be negative, and returns the sum as far as the responding replicas know it. */
+    /**
+     * Adds an amount, which may be negative, and returns the sum as far as the responding replicas know it.
+     *
+     * @throws OutcomeUnknownException also if the amount was stored but the sum cannot be read; it must not be added again
+     */
     public long add(long amount) {
         return table.call("add", timeout, operation -> {
             Deadline deadline = operation.newDeadline();
@@ -35,8 +39,7 @@ public final class Counter {
             try {
                 return sum != null ? sum : read(deadline);
             } catch (AshlarException e) {
-                throw new OutcomeUnknownException(e.code(), "the amount was added, but reading the sum failed: " + e.detail, e.getCause(), null)
-                        .because(e.reason());
+                throw new OutcomeUnknownException(e);
             }
         });
     }

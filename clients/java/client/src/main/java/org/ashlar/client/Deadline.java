@@ -2,8 +2,12 @@ package org.ashlar.client;
 
 import java.time.Duration;
 
-/** The time by which some requests of an operation must end. */
-record Deadline(Operation operation, long end) {
+/**
+ * The time by which some requests of an operation must end.
+ *
+ * @param isOptional whether these are reads before a write that can do without them, which are not retried for lack of a quorum
+ */
+record Deadline(Operation operation, long end, boolean isOptional) {
     static final long MIN_ATTEMPT = 250 * Time.MILLISECOND;
 
     static long checkedTimeout(Duration timeout) {
@@ -25,6 +29,11 @@ record Deadline(Operation operation, long end) {
     /** Returns the cause for an exception that ends a call: an InterruptedException if the thread is interrupted, or else null. */
     static Throwable interruption() {
         return isInterrupted() ? new InterruptedException() : null;
+    }
+
+    /** Returns the deadline for an optional read, which leaves half of the remaining time to the write. */
+    Deadline forOptionalRead() {
+        return new Deadline(operation, end - remaining() / 2, true);
     }
 
     long remaining() {

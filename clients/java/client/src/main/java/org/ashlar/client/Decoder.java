@@ -42,12 +42,13 @@ record Decoder<T>(Values<T> values, Function<? super List<T>, ? extends T> merge
     Entry<T> entry(RawTable table, String key, Response read, boolean mustResolve) {
         List<Version> versions = read.versions;
         if (versions.isEmpty()) {
-            return new Entry<>(table, key, read.context, null, List.of(), 0, 0, Expiry.TABLE_DEFAULT);
+            return new Entry<>(table, key, read.context, null, List.of(), 0, 0, Expiry.TABLE_DEFAULT, read.isDegraded());
         }
         Version latest = versions.get(0);
         if (versions.size() == 1) {
             T value = decode(latest.value());
-            return new Entry<>(table, key, read.context, value, List.of(value), 1, latest.writtenMicros(), Expiry.at(latest.expiresMicros()));
+            return new Entry<>(table, key, read.context, value, List.of(value), 1, latest.writtenMicros(), Expiry.at(latest.expiresMicros()),
+                    read.isDegraded());
         }
         long end = latest.expiresMicros();
         for (Version version : versions) {
@@ -70,6 +71,7 @@ record Decoder<T>(Values<T> values, Function<? super List<T>, ? extends T> merge
             value = null;
         }
         Expiry expiry = Expiry.at(prefersLatest ? latest.expiresMicros() : end);
-        return new Entry<>(table, key, read.context, value, List.copyOf(siblings), versions.size(), latest.writtenMicros(), expiry);
+        return new Entry<>(table, key, read.context, value, List.copyOf(siblings), versions.size(), latest.writtenMicros(), expiry,
+                read.isDegraded());
     }
 }

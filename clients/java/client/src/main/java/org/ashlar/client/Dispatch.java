@@ -117,9 +117,7 @@ final class Dispatch {
         requestBytes = 0;
         node.awaitSlot(deadline, !isBound());
         long until = deadline.endOfAttempt();
-        boolean isHopeless = client.seemsOutside && !node.health.hasEverResponded()
-                && client.router.ring().anyNode(other -> other.health.hasEverResponded());
-        Connection connection = node.acquire(isHopeless ? Math.min(until, Time.now() + UNREACHABLE_WAIT) : until);
+        Connection connection = node.acquire(Math.min(until, endOfConnecting(node)));
         boolean isReusable = true;
         boolean awaitsLateResponse = false;
         Response response = null;
@@ -135,6 +133,10 @@ final class Dispatch {
                 }
                 isReusable = true;
                 throw reroute();
+            }
+            client.router.checkDatacentre();
+            if (retryHazard() != null) { // The handshake of this attempt has revealed an older node.
+                throw new AttemptFailure(AttemptFailure.Kind.NOT_SENT, "the node is too old for a retry");
             }
             request.write(connection.begin(request.method), connection.hello, until, deadline.operation().traceparent);
             requestBytes = connection.request.size();
@@ -172,6 +174,19 @@ final class Dispatch {
                 node.release(connection, isReusable);
             }
         }
+    }
+
+    /** Once an address has timed out without ever responding, others like it get less time, so that the call reaches the last one. */
+    private long endOfConnecting(Node node) {
+        if (!client.seemsOutside || node.health.hasEverResponded()) {
+            return deadline.end();
+        }
+        Ring ring = client.router.ring();
+        if (ring.anyNode(other -> other.health.hasEverResponded())) {
+            return deadline.after(UNREACHABLE_WAIT);
+        }
+        int untried = ring.nodes.size() - tried.size();
+        return untried < 2 ? deadline.end() : deadline.after(Math.max(UNREACHABLE_WAIT, deadline.remaining() / (untried + 2)));
     }
 
     private static AttemptFailure reroute() {
@@ -225,12 +240,18 @@ final class Dispatch {
             return client.background.abortReason();
         } else if (failure.code() != ErrorCode.NONE && !failure.code().isTransient()) {
             return "the node rejected the request";
+        } else if (deadline.isOptional() && failure.code().lacksQuorum()) {
+            return "too few replicas responded";
         } else if (deadline.remaining() <= 0) {
             return TIMED_OUT;
         } else if (isBound() && client.router.ring().rangeOf(request) < 0) {
             return "no node is certain to recognise a retry of this CRDT operation";
         }
-        return request.mayBeApplied ? client.tables.retryHazard(request) : null;
+        return retryHazard();
+    }
+
+    private String retryHazard() {
+        return request.mayBeApplied || request.isRepeated ? client.retryHazard(request) : null;
     }
 
     /** Decides where the next attempt goes, and returns the pause before it. */
@@ -286,7 +307,7 @@ final class Dispatch {
     }
 
     private Response settle() {
-        Request settle = new Request(Method.SETTLE, request.table, request.key, Consistency.DEFAULT);
+        Request settle = new Request(Method.SETTLE, request.table, request.key, Quorum.DEFAULT);
         settle.fields = (out, hello) -> out.bytes(Api.SETTLE_REQUEST_REQUEST_ID, request.id);
         return client.send(deadline.operation().newDeadline(), settle);
     }

@@ -20,8 +20,10 @@ public final class Entry<T> {
     private final List<T> siblings;
     private final int versions;
     private final long writtenMicros;
+    private final boolean isDegraded;
 
-    Entry(RawTable table, String key, byte[] context, T value, List<T> siblings, int versions, long writtenMicros, Expiry expiry) {
+    Entry(RawTable table, String key, byte[] context, T value, List<T> siblings, int versions, long writtenMicros, Expiry expiry,
+            boolean isDegraded) {
         this.table = table;
         this.key = key;
         this.context = context;
@@ -30,10 +32,11 @@ public final class Entry<T> {
         this.versions = versions;
         this.writtenMicros = writtenMicros;
         this.expiry = expiry;
+        this.isDegraded = isDegraded;
     }
 
     static <T> Entry<T> ofWrite(RawTable table, String key, T value, RawTable.Written result) {
-        return new Entry<>(table, key, result.context(), value, List.of(value), 1, result.micros(), result.expiry());
+        return new Entry<>(table, key, result.context(), value, List.of(value), 1, result.micros(), result.expiry(), false);
     }
 
     /** Returns the key. */
@@ -79,6 +82,14 @@ public final class Entry<T> {
         return versions;
     }
 
+    /**
+     * Returns whether fallback nodes made up the quorum of the read, which may then have missed an acknowledged write or removal. With
+     * {@link Table#withOwnersOnly}, such a read fails instead.
+     */
+    public boolean isDegraded() {
+        return isDegraded;
+    }
+
     /** Returns when the value was written. The time is from a node's clock, except after a write to a table that is not serial. */
     public Optional<Instant> written() {
         return exists() ? Optional.of(Time.instant(writtenMicros)) : Optional.empty();
@@ -91,7 +102,7 @@ public final class Entry<T> {
 
     /** Returns an entry with the same key and expiry, whose causal context covers no version. */
     Entry<T> withoutVersions() {
-        return new Entry<>(table, key, Response.EMPTY, null, List.of(), 0, 0, expiry);
+        return new Entry<>(table, key, Response.EMPTY, null, List.of(), 0, 0, expiry, false);
     }
 
     /** Returns this entry, unless it has unresolved siblings. */

@@ -51,9 +51,14 @@ public enum ErrorCode {
         return OTHER;
     }
 
+    /** Whether too few replicas have responded. */
+    boolean lacksQuorum() {
+        return this == UNAVAILABLE || this == TIMED_OUT;
+    }
+
     /** Whether a retry should follow a pause. */
     boolean needsPause() {
-        return this == UNAVAILABLE || this == TIMED_OUT || this == OVERLOADED;
+        return lacksQuorum() || this == OVERLOADED;
     }
 
     /** Whether the error concerns only one node, so that another can be tried at once. */

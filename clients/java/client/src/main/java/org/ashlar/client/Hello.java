@@ -7,6 +7,7 @@ record Hello(String node, long epoch, int apiVersion, int maxEntryBytes, int max
     static void writeRequest(WireWriter out) {
         out.text(Api.HELLO_REQUEST_CLIENT, "ashlar-java " + Ashlar.VERSION);
         out.i32(Api.HELLO_REQUEST_API_VERSION, Api.API_VERSION);
+        out.flag(Api.HELLO_REQUEST_OMIT_NEWEST_VALUE, true);
     }
 
     static Hello read(WireReader in) throws ProtocolException {

@@ -31,6 +31,7 @@ final class Node {
     final Health health;
     volatile boolean hasLeft;
     volatile boolean ignoresTouches;
+    volatile boolean ignoresRetryMarks;
     volatile int maxEntryBytes; // 0 until the first handshake
     private final Client client;
     private final String certifiedHost;
@@ -183,6 +184,7 @@ final class Node {
             }
             connection.hello = reply.result();
             ignoresTouches = connection.hello.apiVersion() < Touch.SINCE_API_VERSION;
+            ignoresRetryMarks = connection.hello.apiVersion() < TableKinds.CHECKS_RETRIES_SINCE;
             maxEntryBytes = connection.hello.maxEntryBytes();
             health.recordHandshake();
             isReady = true;

@@ -21,7 +21,7 @@ final class Operation {
         if (client.background.isClosed()) {
             throw new RejectedException("the store was closed");
         }
-        return new Deadline(this, Time.now() + timeout);
+        return new Deadline(this, Time.now() + timeout, false);
     }
 
     void recordTiming(Timing timing) {

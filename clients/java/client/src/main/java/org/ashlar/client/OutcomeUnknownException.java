@@ -14,6 +14,13 @@ public final class OutcomeUnknownException extends AshlarException {
         this.settler = settler;
     }
 
+    /** Creates the exception for an increment of a counter that was stored, after the read of its sum has failed. */
+    OutcomeUnknownException(AshlarException read) {
+        super(read.code(), "", "the increment was stored and must not be repeated, but reading the sum failed: " + read.detail, read.getCause());
+        settler = null;
+        because(read.reason());
+    }
+
     /** Returns whether the write can be settled, which is the case for a single-key write to a serial table. */
     public boolean canSettle() {
         return settler != null;

@@ -13,26 +13,26 @@ final class RawTable {
 
     final Client client;
     final String name;
-    private final Consistency level;
+    final Quorum quorum;
     private final boolean hasMergedLimit;
 
-    RawTable(Client client, String name, Consistency level) {
-        this(client, name, level, false);
+    RawTable(Client client, String name, Quorum quorum) {
+        this(client, name, quorum, false);
     }
 
-    private RawTable(Client client, String name, Consistency level, boolean hasMergedLimit) {
+    private RawTable(Client client, String name, Quorum quorum, boolean hasMergedLimit) {
         this.client = client;
         this.name = name;
-        this.level = level;
+        this.quorum = quorum;
         this.hasMergedLimit = hasMergedLimit;
     }
 
-    RawTable withLevel(Consistency other) {
+    RawTable withQuorum(Quorum other) {
         return new RawTable(client, name, other, hasMergedLimit);
     }
 
     RawTable withMergedLimit() {
-        return new RawTable(client, name, level, true);
+        return new RawTable(client, name, quorum, true);
     }
 
     /** Runs one call of the public API. */
@@ -41,7 +41,7 @@ final class RawTable {
     }
 
     Request request(Method method, byte[] key) {
-        Request request = new Request(method, name, key, level);
+        Request request = new Request(method, name, key, quorum);
         request.isMerged = hasMergedLimit;
         return request;
     }
@@ -55,7 +55,7 @@ final class RawTable {
      * where a context would make the write conditional.
      */
     boolean writesBlindly() {
-        return isSerial() || client.tables.isUnreadable(name);
+        return isSerial() || !quorum.hasStrictReads() && client.tables.isUnreadable(name);
     }
 
     /** Whether a serial table has refused a write because its context is out of date. */
@@ -80,10 +80,41 @@ final class RawTable {
         return response;
     }
 
-    /** Reads the key unless the table has been read before. Only a read reveals a last_write_wins table, whose writes are not retried. */
+    /** Returns the deadline for a read that prepares a write with this deadline. */
+    Deadline forReadBeforeWrite(Deadline deadline) {
+        return quorum.hasStrictReads() ? deadline : deadline.forOptionalRead();
+    }
+
+    /** Whether a write must fail because the read before it has failed in this way. */
+    boolean stopsWrite(AshlarException failure) {
+        return quorum.hasStrictReads() || failure.code() == ErrorCode.INVALID_REQUEST || failure.code() == ErrorCode.NOT_FOUND
+                || failure.getCause() instanceof InterruptedException || client.background.isClosed();
+    }
+
+    /** Returns normally if a write can go ahead although the read before it has failed in this way. */
+    void tolerate(AshlarException failure) {
+        if (stopsWrite(failure)) {
+            throw failure;
+        } else if (failure instanceof NotAuthorizedException) {
+            client.tables.recordDeniedRead(name);
+        }
+    }
+
+    /**
+     * Tries to read the key unless the table has been read before. Only a read reveals a last_write_wins table. The write can do without
+     * that knowledge, provided that the ring says whether the table is serial and so gives a causal context another meaning.
+     */
     void learnKind(Deadline deadline, byte[] key) {
-        if (!client.tables.hasBeenRead(name)) {
-            readContext(deadline, key);
+        if (client.tables.hasBeenRead(name)) {
+            return;
+        }
+        try {
+            readContext(forReadBeforeWrite(deadline), key);
+        } catch (AshlarException e) {
+            tolerate(e);
+            if (client.router.ring().epoch() == 0) {
+                throw e;
+            }
         }
     }
 
@@ -98,10 +129,10 @@ final class RawTable {
     /** Reads the causal context for a put or a remove, or returns null if the write is sent without one. */
     private Response readBeforeWrite(Deadline deadline, byte[] key) {
         try {
-            Response read = writesBlindly() ? null : readContext(deadline, key);
+            Response read = writesBlindly() ? null : readContext(forReadBeforeWrite(deadline), key);
             return read == null || read.isSerial ? null : read;
-        } catch (NotAuthorizedException e) {
-            client.tables.recordDeniedRead(name);
+        } catch (AshlarException e) {
+            tolerate(e);
             return null;
         }
     }
@@ -205,7 +236,7 @@ final class RawTable {
     /** The context of a key that seems to be missing still covers the versions that the node considers expired. */
     boolean remove(Deadline deadline, byte[] key, boolean skipsMissing) {
         Response read = readBeforeWrite(deadline, key);
-        if (read != null) {
+        if (read != null && !read.mayHaveMissedKey()) {
             if (!read.versions.isEmpty()) {
                 return removeVersions(deadline, key, read.context);
             }

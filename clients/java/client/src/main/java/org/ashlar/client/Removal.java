@@ -32,7 +32,7 @@ final class Removal {
             List<Batch.Item> part = items.subList(done, Math.min(items.size(), done + (done == 0 ? SEQUENTIAL_KEYS : BATCH_KEYS)));
             if (done > 0 && stopReason.get() == null && !table.writesBlindly()) {
                 try {
-                    Batch.read(table, operation, part);
+                    Batch.readBeforeWrite(table, operation, part);
                 } catch (AshlarException e) {
                     // Each key is then read just before its removal, which reports any error.
                 }
@@ -45,7 +45,7 @@ final class Removal {
     }
 
     private void removeKey(Batch.Item item) {
-        Response read = item.failure == null ? item.result : null;
+        Response read = item.failure != null || item.result == null || item.result.mayHaveMissedKey() ? null : item.result;
         item.result = null; // This frees the values that were read.
         item.failure = stopReason.get();
         if (item.failure != null) {

@@ -9,7 +9,7 @@ final class Request {
     final Method method;
     final String table;
     final byte[] key; // null unless this is a single-key request
-    private final Consistency level;
+    private final Quorum quorum;
 
     /** For a scan or a batch, returns the partition key to route by, or null if the keys are not all in one key group. */
     Function<Ring, byte[]> group;
@@ -30,11 +30,11 @@ final class Request {
     /** Whether an attempt of this request has failed in such a way that it may have been applied. */
     boolean mayBeApplied;
 
-    Request(Method method, String table, byte[] key, Consistency level) {
+    Request(Method method, String table, byte[] key, Quorum quorum) {
         this.method = method;
         this.table = table;
         this.key = key;
-        this.level = level;
+        this.quorum = quorum;
     }
 
     /** Writes all fields for an attempt that must end at {@code until}. */
@@ -51,7 +51,7 @@ final class Request {
             fields.accept(out, hello);
         }
         out.struct(method.optionsField);
-        level.write(out, method.isWrite);
+        quorum.write(out, method.isWrite);
         out.i32(Api.REQUEST_OPTIONS_TIMEOUT_MS, (int) Math.max(1, (until - Time.now()) / Time.MILLISECOND));
         if (method.isWrite) {
             out.bytes(Api.REQUEST_OPTIONS_REQUEST_ID, id);

@@ -12,17 +12,17 @@ final class Response {
 
     /** The field IDs of a struct that can describe an error, with 0 for a field that it lacks. */
     private record ItemLayout(int status, int values, int context, int code, int detail, int retrySafe, int retryAfter, int landed, int achieved,
-            int reason) {}
+            int reason, int degraded) {}
 
     private static final ItemLayout GET_ITEM = new ItemLayout(Api.MULTI_GET_ITEM_STATUS, Api.MULTI_GET_ITEM_VALUES,
             Api.MULTI_GET_ITEM_CONTEXT, Api.MULTI_GET_ITEM_ERROR_CODE, Api.MULTI_GET_ITEM_DETAIL, Api.MULTI_GET_ITEM_RETRY_SAFE,
-            Api.MULTI_GET_ITEM_RETRY_AFTER_MS, 0, Api.MULTI_GET_ITEM_ACHIEVED, Api.MULTI_GET_ITEM_REASON);
+            Api.MULTI_GET_ITEM_RETRY_AFTER_MS, 0, Api.MULTI_GET_ITEM_ACHIEVED, Api.MULTI_GET_ITEM_REASON, Api.MULTI_GET_ITEM_DEGRADED);
     private static final ItemLayout PUT_ITEM = new ItemLayout(Api.MULTI_PUT_ITEM_STATUS, 0, 0, Api.MULTI_PUT_ITEM_ERROR_CODE,
             Api.MULTI_PUT_ITEM_DETAIL, Api.MULTI_PUT_ITEM_RETRY_SAFE, Api.MULTI_PUT_ITEM_RETRY_AFTER_MS,
-            Api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, Api.MULTI_PUT_ITEM_ACHIEVED, Api.MULTI_PUT_ITEM_REASON);
+            Api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, Api.MULTI_PUT_ITEM_ACHIEVED, Api.MULTI_PUT_ITEM_REASON, 0);
     private static final ItemLayout STORE_ERROR = new ItemLayout(0, 0, 0, Api.STORE_ERROR_ERROR_CODE, Api.STORE_ERROR_DETAIL,
             Api.STORE_ERROR_RETRY_SAFE, Api.STORE_ERROR_RETRY_AFTER_MS, Api.STORE_ERROR_MAY_HAVE_LANDED, Api.STORE_ERROR_ACHIEVED,
-            Api.STORE_ERROR_REASON);
+            Api.STORE_ERROR_REASON, 0);
 
     byte[] key = EMPTY;
     List<Version> versions = List.of();
@@ -40,6 +40,8 @@ final class Response {
     List<Response> items = List.of();
     byte[] position = EMPTY; // where a scan continues
     NodeError error; // the error of a failed item of a batch
+    private Boolean degraded; // Nodes before API version 13 do not report it.
+    private boolean hasTooFewOwners;
 
     static Response read(Method method, WireReader in) throws ProtocolException {
         Response response = new Response();
@@ -64,6 +66,15 @@ final class Response {
         return readItem(STORE_ERROR, in).error;
     }
 
+    boolean isDegraded() {
+        return degraded != null ? degraded : hasTooFewOwners;
+    }
+
+    /** Whether a read has found no value, but is no evidence that there is none. */
+    boolean mayHaveMissedKey() {
+        return versions.isEmpty() && isDegraded();
+    }
+
     Counted counted() {
         return new Counted(sum == null ? 0 : sum, expiresInMillis > 0 ? Optional.of(Duration.ofMillis(expiresInMillis)) : Optional.empty());
     }
@@ -75,6 +86,7 @@ final class Response {
             case Api.GET_RESPONSE_ACHIEVED -> readAchieved(in);
             case Api.GET_RESPONSE_LATEST_WINS -> isLastWriteWins = in.flag();
             case Api.GET_RESPONSE_SERIAL -> isSerial = in.flag();
+            case Api.GET_RESPONSE_DEGRADED -> degraded = in.flag();
             default -> in.skip();
         }
     }
@@ -177,6 +189,8 @@ final class Response {
                 item.context = in.bytes();
             } else if (id == layout.achieved) {
                 item.readAchieved(in);
+            } else if (id == layout.degraded) {
+                item.degraded = in.flag();
             } else if (id == layout.code) {
                 code = ErrorCode.of(in.i32());
             } else if (id == layout.reason) {
@@ -204,11 +218,15 @@ final class Response {
     private void readAchieved(WireReader in) throws ProtocolException {
         long serverMicros = -1;
         long waitMicros = 0;
+        int owners = 0;
+        int needed = 0;
         String cause = "";
         String node = "";
         in.beginStruct();
         for (int id; (id = in.field()) != 0;) {
             switch (id) {
+                case Api.ACHIEVED_OWNERS -> owners = in.i32();
+                case Api.ACHIEVED_NEEDED -> needed = in.i32();
                 case Api.ACHIEVED_EPOCH -> epoch = in.i64();
                 case Api.ACHIEVED_SERVER_US -> serverMicros = in.i64();
                 case Api.ACHIEVED_WAIT_CAUSE -> cause = in.text();
@@ -217,6 +235,7 @@ final class Response {
                 default -> in.skip();
             }
         }
+        hasTooFewOwners = owners < needed;
         if (serverMicros >= 0) {
             timing = new Timing(Duration.of(serverMicros, ChronoUnit.MICROS), cause, node, Duration.of(waitMicros, ChronoUnit.MICROS));
         }

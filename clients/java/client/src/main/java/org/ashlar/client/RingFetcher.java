@@ -36,6 +36,13 @@ final class RingFetcher {
         refetchAt = Time.now() + wait;
     }
 
+    /** Schedules a fetch, unless one is scheduled already. */
+    void refetchSoon() {
+        if (refetchAt == 0) {
+            refetchAfter(MIN_DELAY);
+        }
+    }
+
     /** Fetches the ring over this connection, or waits for the call that is already doing so. */
     void fetch(Deadline deadline, Connection connection, long epoch) throws IOException {
         CountDownLatch other;

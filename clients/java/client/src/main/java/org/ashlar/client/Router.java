@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.ReentrantLock;
@@ -43,6 +44,8 @@ final class Router {
     private final Map<Node, Lookup> lookups = new ConcurrentHashMap<>();
     private final ReentrantLock lock = new ReentrantLock();
     private volatile Ring ring;
+    private volatile String datacentreError; // not null while no ring has had the configured data centre
+    private boolean hasSeenDatacentre;
     private List<Node> seeds;
     private long expandedAt; // 0 unless a host name is expanded
 
@@ -74,6 +77,7 @@ final class Router {
                     datacentre = member.datacentre();
                 }
             }
+            lookForDatacentre(response);
             client.tables.adoptRing(before.source, response);
             rebuild(response, datacentre);
             if (response.epoch != before.epoch()) {
@@ -82,6 +86,25 @@ final class Router {
             return ring.isComplete;
         } finally {
             lock.unlock();
+        }
+    }
+
+    private void lookForDatacentre(RingResponse response) {
+        String wanted = client.settings.datacentre();
+        Set<String> names = new TreeSet<>();
+        response.members.forEach(member -> names.add(member.datacentre()));
+        names.remove("");
+        hasSeenDatacentre |= wanted.isEmpty() || names.contains(wanted);
+        datacentreError = hasSeenDatacentre || names.isEmpty() ? null
+                : "no node is in the data centre '" + wanted + "': set the option datacentre to one of " + String.join(", ", names);
+    }
+
+    /** Throws if the configured data centre does not exist. It may be created later, so a call in the near future fetches the ring again. */
+    void checkDatacentre() {
+        String error = datacentreError;
+        if (error != null) {
+            client.ringFetcher.refetchSoon();
+            throw new RejectedException(error);
         }
     }
 

@@ -25,7 +25,7 @@ public final class Store implements AutoCloseable {
 
     /** Opens a table whose values are converted by {@code values}. This sends no request. */
     public <T> Table<T> table(String name, Values<T> values) {
-        RawTable raw = new RawTable(client, Objects.requireNonNull(name, "name"), client.settings.consistency());
+        RawTable raw = new RawTable(client, Objects.requireNonNull(name, "name"), client.settings.quorum());
         return new Table<>(raw, client.settings.timeout(), new Decoder<>(Objects.requireNonNull(values, "values"), null, false));
     }
 
@@ -48,7 +48,7 @@ public final class Store implements AutoCloseable {
     }
 
     private void ping(long timeout) {
-        Request request = new Request(Method.HELLO, "", null, Consistency.DEFAULT);
+        Request request = new Request(Method.HELLO, "", null, Quorum.DEFAULT);
         request.fields = (out, hello) -> Hello.writeRequest(out);
         client.send(new Operation(client, timeout, null).newDeadline(), request);
     }

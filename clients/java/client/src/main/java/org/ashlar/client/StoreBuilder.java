@@ -21,6 +21,7 @@ public final class StoreBuilder {
     private String nodes;
     private long timeout = 2 * Time.SECOND;
     private Consistency consistency = Consistency.DEFAULT;
+    private Boolean ownersOnly;
     private String datacentre = "";
     private int connections = 64;
     private Function<Log, Supplier<SSLContext>> tls = Tls::fromEnvironment;
@@ -54,7 +55,16 @@ public final class StoreBuilder {
         return this;
     }
 
-    /** Sets the data centre whose nodes are tried first. The default is that of the first node that responds. */
+    /** Sets whether only replicas count towards a quorum, and no fallback nodes. The default is each table's own setting. */
+    public StoreBuilder ownersOnly(boolean ownersOnly) {
+        this.ownersOnly = ownersOnly;
+        return this;
+    }
+
+    /**
+     * Sets the data centre whose nodes are tried first. The default is that of the first node that responds. Calls throw
+     * {@link RejectedException} until the store has seen a member of the cluster in this data centre.
+     */
     public StoreBuilder datacentre(String datacentre) {
         this.datacentre = Objects.requireNonNull(datacentre, "datacentre");
         return this;
@@ -136,7 +146,8 @@ public final class StoreBuilder {
         }
         List<Address> seeds = Address.parseSeeds(named);
         Log log = new Log(logger == null ? System.getLogger("org.ashlar.client") : logger);
-        Settings settings = new Settings(seeds, timeout, consistency, datacentre, connections, tls.apply(log), tlsParameters, addresses);
+        Quorum quorum = new Quorum(consistency, ownersOnly, false);
+        Settings settings = new Settings(seeds, timeout, quorum, datacentre, connections, tls.apply(log), tlsParameters, addresses);
         return new Store(new Client(settings, new Hooks(onCall, trace, around, log), log));
     }
 }

@@ -57,7 +57,24 @@ public final class Table<T> {
 
     /** Returns a copy with another consistency level. */
     public Table<T> withConsistency(Consistency level) {
-        return new Table<>(raw.withLevel(Objects.requireNonNull(level, "level")), timeout, decoder);
+        return with(new Quorum(Objects.requireNonNull(level, "level"), raw.quorum.ownersOnly(), raw.quorum.hasStrictReads()));
+    }
+
+    /** Returns a copy that says whether only replicas count towards a quorum, and no fallback nodes, whatever the table's setting is. */
+    public Table<T> withOwnersOnly(boolean ownersOnly) {
+        return with(new Quorum(raw.quorum.level(), ownersOnly, raw.quorum.hasStrictReads()));
+    }
+
+    /**
+     * Returns a copy that never acts on a {@linkplain Entry#isDegraded degraded} read, as sessions require. Only replicas count for its
+     * reads, and a put or a remove fails if its read does. Its writes keep their quorum.
+     */
+    public Table<T> withStrictReads() {
+        return with(new Quorum(raw.quorum.level(), raw.quorum.ownersOnly(), true));
+    }
+
+    private Table<T> with(Quorum quorum) {
+        return new Table<>(raw.withQuorum(quorum), timeout, decoder);
     }
 
     /** Returns a copy with another timeout, of at most a minute. In batches and scans, the timeout applies to each request. */
@@ -108,7 +125,7 @@ public final class Table<T> {
         return call("touch", operation -> Touch.run(raw, decoder, operation.newDeadline(), key, ttl));
     }
 
-    /** Replaces the key's current value. The new value has the table's default TTL. */
+    /** Replaces the key's current value, even if the key cannot be read. The new value has the table's default TTL. */
     public void put(String key, T value) {
         put(key, value, Expiry.TABLE_DEFAULT);
     }

@@ -12,6 +12,9 @@ final class TableKinds {
     /** The first API version in which a read reveals a last_write_wins table. */
     private static final int REPORTS_LAST_WRITE_WINS_SINCE = 6;
 
+    /** The first API version in which a node never lets a marked retry replace a newer write. */
+    static final int CHECKS_RETRIES_SINCE = 12;
+
     private final Map<String, Boolean> lastWriteWins = new ConcurrentHashMap<>(); // It has each table that has been read.
     private final Set<String> serial = ConcurrentHashMap.newKeySet();
     private final Map<String, Long> unreadableUntil = new ConcurrentHashMap<>();
@@ -76,12 +79,14 @@ final class TableKinds {
     }
 
     /** Returns why a write that may have been applied must not be retried, or null if a retry is safe. */
-    String retryHazard(Request write) {
+    String retryHazard(Request write, Ring ring) {
         if (isSerial(write.table)) {
             return null; // A serial table never applies a write twice.
         } else if (isLastWriteWins(write.table)) {
             return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value";
         }
-        return write.overwrites ? "it was not retried, because without the read permission a retry could overwrite a newer value" : null;
+        boolean reliesOnNodes = write.overwrites || !write.isCrdtOperation && !hasBeenRead(write.table);
+        return reliesOnNodes && ring.anyNode(node -> node.ignoresRetryMarks)
+                ? "it was not retried, because at a node before 0.16.0 a retry could overwrite a newer value" : null;
     }
 }

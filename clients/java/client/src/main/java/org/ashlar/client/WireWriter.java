@@ -52,8 +52,12 @@ final class WireWriter {
     /** Writes a boolean field only if it is true. */
     void flag(int id, boolean value) {
         if (value) {
-            header(WireReader.BOOL, id).put((byte) 1);
+            bool(id, true);
         }
+    }
+
+    void bool(int id, boolean value) {
+        header(WireReader.BOOL, id).put((byte) (value ? 1 : 0));
     }
 
     void i32(int id, int value) {

@@ -11,6 +11,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.SslOptions;
 import org.springframework.context.ApplicationContext;
@@ -33,7 +34,7 @@ public final class AshlarAutoConfiguration {
     @Bean(destroyMethod = "")
     @ConditionalOnMissingBean
     Store ashlarStore(AshlarProperties properties, ObjectProvider<SslBundles> bundles, ObjectProvider<AshlarStoreCustomizer> customizers,
-            StoreCloser closer) {
+            StoreCloser closer, Environment environment) {
         StoreBuilder builder = Ashlar.builder().addresses(properties.addresses());
         if (!properties.nodes().isEmpty()) {
             builder.nodes(String.join(",", properties.nodes()));
@@ -44,6 +45,8 @@ public final class AshlarAutoConfiguration {
         if (properties.consistency() != null) {
             builder.consistency(Consistency.valueOf(properties.consistency()));
         }
+        // Another component in AshlarProperties would change the constructor of that public record.
+        Binder.get(environment).bind("ashlar.owners-only", Boolean.class).ifBound(builder::ownersOnly);
         if (properties.datacentre() != null) {
             builder.datacentre(properties.datacentre());
         }

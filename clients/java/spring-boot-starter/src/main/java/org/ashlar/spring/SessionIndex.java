@@ -16,7 +16,7 @@ final class SessionIndex {
     private final Table<byte[]> table;
 
     SessionIndex(Table<byte[]> table) {
-        this.table = table.withLatest();
+        this.table = table.withLatest().withStrictReads();
     }
 
     /**

@@ -44,7 +44,8 @@ final class SessionTable {
     private final IntSupplier entryLimit;
 
     SessionTable(Table<SessionRecord> table, String prefix, SessionIndex index, IntSupplier entryLimit) {
-        this.table = table.withMerge(SessionRecord::merge);
+        // A degraded read could miss an end marker, and so bring a session back after its logout.
+        this.table = table.withMerge(SessionRecord::merge).withStrictReads();
         this.prefix = prefix;
         this.index = index;
         this.entryLimit = entryLimit;

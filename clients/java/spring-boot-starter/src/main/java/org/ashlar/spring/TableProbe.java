@@ -48,7 +48,8 @@ final class TableProbe {
     private final Role role;
 
     TableProbe(Table<byte[]> table, Role role) {
-        level = new LevelFallback(table.withLatest());
+        boolean isForSessions = role == Role.SESSIONS || role == Role.SESSION_INDEX;
+        level = new LevelFallback(isForSessions ? table.withLatest().withStrictReads() : table.withLatest());
         this.role = role;
     }
 

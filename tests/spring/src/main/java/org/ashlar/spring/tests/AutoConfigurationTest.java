@@ -238,6 +238,16 @@ class AutoConfigurationTest {
     }
 
     @Test
+    void ownersOnlyReachesTheNode() throws IOException {
+        try (Relay relay = new Relay(NODE)) {
+            List<String> requests = SessionQuorumTest.recordRequests(relay);
+            with("ashlar.nodes=" + relay.address(), "ashlar.addresses[" + NODE + "]=" + relay.address(), "ashlar.owners-only=true")
+                    .run(context -> context.getBean(Store.class).table("cache").put(name, new byte[1]));
+            assertThat(requests).filteredOn(request -> request.contains(name)).hasSize(2).allMatch(SessionQuorumTest::isStrict);
+        }
+    }
+
+    @Test
     void anInvalidPropertyFailsTheStart() {
         Map<String, Object> valid = Map.copyOf(with(ALL_TABLES).properties);
         Map.of("ashlar.connections=0", "at least 1", "ashlar.consistency=most", "not a consistency level", "ashlar.timeout=2h", "timeout",

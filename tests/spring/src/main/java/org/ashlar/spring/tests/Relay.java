@@ -12,13 +12,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
-/** Forwards connections to the test's node, and can drop responses. */
+/** Forwards connections to the test's node, and can inspect requests and drop responses. */
 final class Relay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
     private final AtomicReference<String> wanted = new AtomicReference<>();
     private final List<Socket> clients = new CopyOnWriteArrayList<>();
     private volatile Runnable afterDrop;
     private volatile boolean dropsAll;
+    private volatile Predicate<String> filter = request -> true;
 
     Relay(String node) throws IOException {
         int port = Integer.parseInt(node.substring(node.indexOf(':') + 1));
@@ -47,6 +48,11 @@ final class Relay implements AutoCloseable {
         dropsAll = isOn;
     }
 
+    /** Passes each request to the filter, with one character for each byte. If the filter returns false, the connection is cut. */
+    void filterRequests(Predicate<String> isForwarded) {
+        filter = isForwarded;
+    }
+
     void closeConnections() {
         for (Socket client : clients) {
             try {
@@ -61,6 +67,10 @@ final class Relay implements AutoCloseable {
         clients.add(client);
         AtomicBoolean dropsNext = new AtomicBoolean();
         start(() -> copy(client, node, request -> {
+            if (!filter.test(request)) {
+                closeConnections();
+                return false;
+            }
             String text = wanted.get();
             dropsNext.set(text != null && request.contains(text) && wanted.compareAndSet(text, null));
             return true;
