@@ -14,6 +14,7 @@ type sending struct {
 
 	tries      []Try
 	asked      []*node       // the nodes that were tried in the current round
+	began      time.Time     // when the latest attempt began, if the OnCall hook or a preliminary read needs to know
 	next       *node         // the node to try next, or nil to choose the best one
 	knownFirst bool          // whether to prefer nodes that have responded before
 	unsure     bool          // whether an attempt may have been applied
@@ -93,9 +94,8 @@ func (s *sending) ask(out *found) (*node, *setback) {
 		if s.spread(s.l, n) {
 			continue
 		}
-		var began time.Time
-		if s.options.OnCall != nil {
-			began = time.Now()
+		if s.options.OnCall != nil || s.l.isPreliminary() {
+			s.began = time.Now()
 		}
 		refusal, sent, fault := s.try(s.l, n, s.isBound(), isGuess, s.q, s.trace, out)
 		if fault == errAgain {
@@ -111,7 +111,7 @@ func (s *sending) ask(out *found) (*node, *setback) {
 		}
 		bad := s.setback(refusal, fault)
 		if s.options.OnCall != nil && (fault == nil || !fault.final) {
-			event := Event{Call: s.q.call, Table: s.q.table, Node: n.address, Try: len(s.tries) + 1, Duration: time.Since(began), Bytes: sent}
+			event := Event{Call: s.q.call, Table: s.q.table, Node: n.address, Try: len(s.tries) + 1, Duration: time.Since(s.began), Bytes: sent}
 			if bad != nil {
 				event.Failed, event.Code = true, bad.code
 			}
@@ -166,7 +166,8 @@ func (s *sending) blame(n *node, bad *setback) {
 	silent := bad.lost != nil && !bad.lost.busy
 	switch {
 	case s.l.ctx.Err() != nil || bad.lost != nil && s.l.left() <= 0: // The call ended too early to show that the node hangs.
-		if silent && n.unanswered() {
+		// The write that follows a preliminary read must not wait at the same node again.
+		if silent && (n.unanswered() || s.l.isPreliminary() && s.l.ctx.Err() == nil && time.Since(s.began) >= tryMin) {
 			s.rest(n, noAnswer)
 		}
 	case s.isClosed():

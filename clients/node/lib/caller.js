@@ -303,8 +303,10 @@ class Caller {
           unreached = lost && !why.sent
           if (this.options.onCall) this.#reportAttempt(request, node, tries.length, began, code, sent)
           const silent = performance.now() - began > 0.9 * openingMs
+          // The write that follows a preliminary read must not wait at the same node again.
+          const hasRunOut = limit.preliminaryMs !== undefined && limit.left <= 0 && performance.now() - began >= LEAST_TRY_MS
           // A long poll that the application has cancelled does not count as a failure of the node.
-          const blamed = dedicated ? (limit.over ? limit.left <= 0 : lost) : lost || (!queued && node.unanswered())
+          const blamed = dedicated ? (limit.over ? limit.left <= 0 : lost) : lost || (!queued && (node.unanswered() || hasRunOut))
           if (blamed) this.#rest(node, lost ? why.message : 'timed out waiting for a response', silent || !lost)
           if (!lost && !dedicated) throw fail(why.message)
           knownFirst ||= !node.known // Other addresses that have never responded may be unreachable too.
