@@ -89,8 +89,8 @@ export interface Entry<T> {
   /** The value, or undefined if the key does not exist. Siblings are resolved with the table's `merge`. */
   value: T | undefined
   readonly exists: boolean
-  /** Whether fallback nodes made up the quorum of the read, which may therefore have missed an acknowledged write or removal. */
-  readonly degraded: boolean
+  /** Whether fallback nodes made up the quorum of the read, which may therefore have missed a write or removal. A mock may omit it. */
+  readonly degraded?: boolean
   /** When the value was written, by a node's clock. */
   readonly written: Date | undefined
   /** When the value expires, or undefined if it has no TTL. */
