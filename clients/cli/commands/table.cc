@@ -300,7 +300,8 @@ void add_table(Verb& ashlar) {
     auto& altered = alter.does<TableChange>(run);
     alter.option("name", &altered.name, "Table name").required().offers(Offers::tables);
     setting_options(alter, kit::table_settings, Sets::of_existing_one, altered.settings);
-    alter.option("--force", &altered.force, "Apply the change even if it would lock out active users");
+    alter.option("--force", &altered.force,
+                 "Apply the change even if it would lock out active users, or the clients of a data centre");
 
     Verb& create = table.verb("create", "Create a table");
     auto& made = create.does<TableChange>(run);

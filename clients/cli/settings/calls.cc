@@ -62,6 +62,7 @@ kit::ClusterSettings settings_of(const thrift::ClusterResponse& cluster) {
 }
 
 std::optional<thrift::CreateTableRequest> with_fields(const TableChange& change) {
+    if (change.force) return std::nullopt;
     kit::TableSettings table = kit::unsaid_table();
     if (!kit::apply_texts(kit::table_settings, change.settings, table)) return std::nullopt;
     for (const auto& [name, text] : change.settings) {

@@ -20,7 +20,8 @@ struct TableChange {
     bool create = false;
     bool force = false;
 };
-/// Expresses the change as the fields of create_table and alter_table. Returns nothing if a setting has no such field.
+/// Expresses the change as the fields of create_table and alter_table. Returns nothing if a setting has no such field,
+/// or if the change is forced.
 std::optional<thrift::CreateTableRequest> with_fields(const TableChange& change);
 /// Uses create_table or alter_table where possible, because nodes of every release know those calls.
 Result<thrift::CreateTableResponse> set_table(Session& session, const TableChange& change);

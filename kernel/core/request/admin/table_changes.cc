@@ -107,7 +107,9 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
                 kit::text("a serial table needs a durable storage engine, but this node uses ", defaults_.engine));
     }
     fill_in_defaults(table, model != nullptr ? *model->table : defaults_);
-    std::sort(table.replication.per_datacentre.begin(), table.replication.per_datacentre.end());
+    auto stored = ring::without_zero_counts(table.replication);
+    if (!stored) return stored.error();
+    table.replication = std::move(*stored);
     if (auto good = ring::check_table(table, catalogue_.is_serial(table)); !good) return good.error();
     if (const ring::Separator separator = ring::separator_of(table.group_by)) {
         if (catalogue_.keeps_order())
@@ -131,8 +133,7 @@ Result<void> TableChanges::check_against_ring(const port::Table& table) const {
     const auto& members = catalogue_.ring()->members;
     if (members.empty()) return {};
     for (const auto& [datacentre, replicas] : table.replication.per_datacentre) {
-        if (replicas == 0 ||
-            std::any_of(members.begin(), members.end(),
+        if (std::any_of(members.begin(), members.end(),
                         [&, name = View(datacentre)](const Member& member) { return member.datacentre == name; }))
             continue;
         return fail(Code::invalid_request, kit::text("the cluster has no node in data centre '", datacentre,
@@ -186,7 +187,9 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
     settings_.change(turn, request, edit, done);
 }
 
-Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& state, port::Table& altered) const {
+Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& state, port::Table& altered,
+                                 std::vector<std::string>& notes) const {
+    notes.clear();  // The edit runs again if another change is agreed first.
     const auto table = position_of(state.tables, call.name);
     if (table == state.tables.end() || table->name != call.name)
         return fail(Code::not_found, kit::text("there is no table '", View(call.name).substr(0, 64), "'"));
@@ -194,18 +197,22 @@ Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& s
     if (auto applied = kit::apply_texts(kit::table_settings, call.settings, altered); !applied) return applied;
     if (auto settled = update_mirror_role(*table, state.epoch(), altered); !settled) return settled;
     fill_in_defaults(altered, *table);
+    const Replication asked = altered.replication;
+    auto stored = ring::without_zero_counts(asked);
+    if (!stored) return stored.error();
+    altered.replication = std::move(*stored);
     if (auto good = ring::check_table(altered, catalogue_.is_serial(altered)); !good) return good;
     // A CRDT table that an earlier release created with a TTL can still be altered in other ways.
     if (altered.ttl != table->ttl)
         if (auto good = check_ttl(catalogue_, altered); !good) return good;
     const Replicator& replicator = catalogue_.replicators().of(state.replicator);
     if (auto good = replicator.check(altered.replication); !good) return good;
-    for (const Consistency& level : {altered.read, altered.write})
-        if (auto needs = replicator.needs(level, state.ring, altered.replication, catalogue_.seat().datacentre); !needs)
-            return needs.error();
+    if (auto good = ring::check_none_omitted(state.ring, *table, asked); !good) return good;
+    if (auto good = ring::check_levels(replicator, state.ring, *table, altered, call.anyway); !good) return good;
     const Replication before = table->replication;
     *table = altered;
     if (before == altered.replication) return {};
+    notes = ring::replication_notes(replicator, state.ring, before, altered.replication);
     table->replication = before;
     return move_replicas_(state, altered.id, altered.replication);
 }
@@ -221,8 +228,10 @@ void TableChanges::alter(const port::Turn& turn, const port::AdminRequest& reque
         is_later = is_later || (row != nullptr && row->since > kit::last_with_fields);
     }
     const auto table = std::make_shared<port::Table>();
-    const auto edit = [this, call, table](ledger::Agreed& state) { return apply(call, state, *table); };
-    const auto done = [this, table, ticket = request.ticket](const port::Turn& later, port::Confirmation known) {
+    const auto notes = std::make_shared<std::vector<std::string>>();
+    const auto edit = [this, call, table, notes](ledger::Agreed& state) { return apply(call, state, *table, *notes); };
+    const auto done = [this, table, notes, ticket = request.ticket](const port::Turn& later, port::Confirmation known) {
+        known.notes.insert(known.notes.end(), notes->begin(), notes->end());
         later.effects.answer(ticket, changed(*table, std::move(known)));
     };
     if (is_later) return settings_.change_rights(turn, request, call.anyway, edit, done);

@@ -46,7 +46,8 @@ public:
 private:
     Result<void> check_against_ring(const port::Table& table) const;
     Result<port::Table> complete(const port::Table& asked) const;
-    Result<void> apply(const port::AlterTable& call, ledger::Agreed& state, port::Table& altered) const;
+    Result<void> apply(const port::AlterTable& call, ledger::Agreed& state, port::Table& altered,
+                       std::vector<std::string>& notes) const;
     port::TableChanged changed(port::Table table, port::Confirmation confirmation) const;
     void retire(const port::Turn& turn, TableId table);
 
