@@ -6,6 +6,7 @@
 
 #include "balance/cut_ring.h"
 #include "balance/unserved_table.h"
+#include "kit/joined.h"
 #include "kit/text.h"
 #include "server/planning/doubling.h"
 #include "server/planning/machine_risk.h"
@@ -85,6 +86,9 @@ public:
         describe(then);
         RingReport& report = out_.report;
         if (report.no_gain.empty() && !is_imagined(inputs_.asked)) report.plan = out_.wanted.plan;
+        for (std::string& warning : new_datacentre_warnings(now_.ring, then.ring))
+            report.warnings.push_back(std::move(warning));
+        if (report.no_gain.empty()) warn_of_down_nodes(then);
         if (auto placed = judge_unplaced_tables(then); !placed) return placed.error();
         if (report.no_gain.empty())
             if (auto safe = judge_risks(report, now_, then, inputs_.asked.allow); !safe) return safe.error();
@@ -146,6 +150,26 @@ private:
                                                      balance::unplaced_table_advice(name)));
         }
         return {};
+    }
+
+    /// Warns if the rebalancing cannot finish without nodes that are down. A rebalancing that is still in progress is
+    /// assumed to need every member.
+    void warn_of_down_nodes(const balance::PlacedTables& then) {
+        std::vector<NodeId> down;
+        for (const auto& [node, snapshot] : inputs_.nodes)
+            if (snapshot.is_down && std::ranges::count(out_.wanted.dead, node) == 0 &&
+                std::ranges::count(state_.move.dead, node) == 0)
+                down.push_back(node);
+        if (down.empty()) return;
+        const std::set<NodeId> needed = nodes_needed(now_, then);
+        std::vector<std::string> names;
+        for (const NodeId node : down)
+            if (state_.move.any() || needed.contains(node)) names.push_back(inputs_.nodes.at(node).name);
+        if (names.empty()) return;
+        std::ranges::sort(names);
+        out_.report.warnings.push_back(kit::text(
+            "rebalancing will wait for ", kit::joined(names), names.size() == 1 ? ", which is" : ", which are",
+            " down. Start each such node, or force-remove it with --dead if it will never return"));
     }
 
     void describe(const balance::PlacedTables& then) {

@@ -24,6 +24,7 @@ struct NodeSnapshot {
     std::string machine;
     std::uint64_t data_bytes = 0;
     DiskUse disk;
+    bool is_down = false;
 };
 
 struct PlanInputs {

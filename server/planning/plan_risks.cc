@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "kit/joined.h"
 #include "kit/text.h"
 
 namespace ashlar::server {
@@ -132,6 +133,43 @@ Result<void> check_risks(const RingReport& report, const balance::PlacedTables& 
     if (!is_allowed("one-rack"))
         if (auto safe = check_racks(now, then); !safe) return safe;
     return is_allowed("full-disk") ? Result<void>() : check_disks(report);
+}
+
+std::vector<std::string> new_datacentre_warnings(const Ring& now, const Ring& then) {
+    std::set<std::string> known, added;
+    for (const Member& member : now.members) known.insert(member.datacentre);
+    for (const Member& member : then.members)
+        if (!known.contains(member.datacentre)) added.insert(member.datacentre);
+    std::vector<std::string> out;
+    for (const std::string& datacentre : added)
+        out.push_back(kit::text("this plan creates the data centre '", datacentre, "' (the cluster has ",
+                                kit::joined(std::vector(known.begin(), known.end())),
+                                "). If that is a mistake, correct node.datacentre on the new nodes or the name in "
+                                "--datacentre, and plan again"));
+    return out;
+}
+
+std::set<NodeId> nodes_needed(const balance::PlacedTables& now, const balance::PlacedTables& then) {
+    std::set<NodeId> out;
+    for (const Member& member : now.ring.members)
+        if (then.ring.member(member.node) == nullptr) out.insert(member.node);
+    std::set<std::pair<const ring::PreferenceLists*, const ring::PreferenceLists*>> lists;
+    for (std::size_t at = 0; at < now.tables.size(); ++at)
+        lists.emplace(now.lists(now.tables[at].replication).get(), then.lists(then.tables[at].replication).get());
+    for (const Ring* cut_by : {&now.ring, &then.ring}) {
+        for (const Claim& claim : cut_by->claims) {
+            const std::size_t before = ring::partition_in(now.ring, claim.first);
+            const std::size_t after = ring::partition_in(then.ring, claim.first);
+            const auto stays = [&](const auto& both) {
+                return std::ranges::is_permutation(both.first->owners(before), both.second->owners(after));
+            };
+            if (std::ranges::all_of(lists, stays)) continue;
+            for (const auto& [old_lists, new_lists] : lists)
+                for (const auto owners : {old_lists->owners(before), new_lists->owners(after)})
+                    out.insert(owners.begin(), owners.end());
+        }
+    }
+    return out;
 }
 
 Result<void> check_loss(const std::vector<LostKeys>& lost, const std::string& dead,

@@ -1,6 +1,7 @@
 // Rejects risky plans unless the operator has allowed the risk. The functions are pure.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,13 @@ namespace ashlar::server {
 /// is not a risk.
 Result<void> check_risks(const RingReport& report, const balance::PlacedTables& now, const balance::PlacedTables& then,
                          const std::vector<std::string>& allowed);
+
+/// Returns a warning for each data centre that only the ring `then` has, because its name may be a mistake.
+std::vector<std::string> new_datacentre_warnings(const Ring& now, const Ring& then);
+
+/// Returns the nodes that a rebalancing from `now` to `then` needs: those that leave, and the old and new replicas, in
+/// any table, of each token whose replicas change (balance/move_steps.h). Both must list the tables in the same order.
+std::set<NodeId> nodes_needed(const balance::PlacedTables& now, const balance::PlacedTables& then);
 
 /// Fails with the risk "data-loss" if `lost` is not empty. `dead` names the nodes that hold the only copies of these
 /// keys.

@@ -65,13 +65,14 @@ std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const balance::RingEdit& e
         if (snapshot.name.empty()) snapshot.name = names_.name_of(node);
         snapshot.machine = machines().machine_of(node);
         snapshot.disk.node = node;
+        snapshot.is_down = imagined_name(edit, node).empty() && parts_.members.state(node) == PeerState::down;
         const wire::RosterEntry* entry = parts_.members.entry(node);
         if (entry == nullptr) return;
         snapshot.data_bytes = entry->data_bytes;
         if (entry->reports_free_space())
             snapshot.disk = {node, entry->data_bytes, entry->data_bytes + shared.free_bytes(*entry)};
     };
-    for (const Member& member : agreed().ring.members) add(member.node);
+    for (const Member& member : agreed().members()) add(member.node);
     for (const Member& member : edit.join) add(member.node);
     for (const auto& [old, member] : edit.replace) add(member.node);
     return out;

@@ -1,6 +1,7 @@
 // Tests ring changes that operators request: plans and their rejection, removed nodes, and changes of replication.
 #include <gtest/gtest.h>
 
+#include "kit/joined.h"
 #include "test_cluster.h"
 
 namespace ashlar::test {
@@ -83,6 +84,26 @@ TEST_F(RingChangesTest, APlanChangesTheRackAndDataCentreOfANode) {
     const Member* moved = cluster_.at(1).node->ring().member(cluster_.at(2).ledger->state().node);
     ASSERT_NE(moved, nullptr);
     EXPECT_EQ(moved->datacentre + "/" + moved->rack, "west/r7");
+}
+
+TEST_F(RingChangesTest, APlanWarnsOfANewDataCentreAndOfTheNodesThatItWouldWaitFor) {
+    const auto warns = [this](const server::RingRequest& request, View words) {
+        const Answer planned = ask(request);
+        EXPECT_TRUE(planned.ring) << planned.value();
+        return planned.ring && kit::joined(planned.ring->warnings).find(words) != std::string::npos;
+    };
+    server::RingRequest moves = plan(), leaves = plan(), dead = plan(), same = plan();
+    moves.datacentre = {{"node 2", "west"}};
+    leaves.leave = {"node 2"};
+    dead.dead = {"node 4"};
+    same.rack = {{"node 1", "r7"}, {"node 2", "r7"}, {"node 3", "r7"}, {"node 4", "r7"}};
+    EXPECT_TRUE(warns(moves, "creates the data centre 'west'"));
+    EXPECT_FALSE(warns(leaves, "creates") || warns(leaves, "will wait"));
+    cluster_.lose({4});
+    cluster_.run(seconds(4));
+    EXPECT_TRUE(warns(leaves, "will wait for node 4,"));
+    EXPECT_FALSE(warns(dead, "will wait"));
+    EXPECT_FALSE(warns(same, "will wait")) << "no partition moves";
 }
 
 TEST_F(RingChangesTest, AllKeysStayReadableAfterAMemberLeaves) {
