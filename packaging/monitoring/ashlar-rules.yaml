@@ -12,6 +12,15 @@ groups:
           summary: "{{ $value }} tables are unavailable because too many nodes are down"
           action: "Run `ashlar status` to see which nodes are down. Start them or check their network."
 
+      - alert: AshlarReadsDegraded
+        expr: max by (job) (ashlar_degraded_tables{job="ashlar"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Reads of {{ $value }} tables may be stale, and their scans and strict reads fail, because too many replicas are down"
+          action: "Run `ashlar status` to see which nodes are down. Start them or check their network."
+
       # A table that is over its quota also fails with no_space, so that result counts only while some node rejects writes.
       - alert: AshlarRequestsFail
         expr: >-

@@ -1,5 +1,6 @@
 #include "server/inspect/refused_requests.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <tuple>
@@ -46,43 +47,73 @@ std::vector<Token> tokens_to_check(const ring::Placement& placement, const ring:
     return out;
 }
 
+/// How well requests are served, from best to worst.
+enum class Service : std::uint8_t { full, degraded, refused };
+
+/// Makes a coordinator's quorum checks, on the assumption that exactly the nodes that are up will respond.
 class Look {
 public:
-    /// `writes` selects the check for writes instead of reads, and `moves` says that a rebalancing is in progress.
-    Look(const tables::Health& health, bool writes, bool moves) : health_(health), writes_(writes), moves_(moves) {}
+    /// `moves` says that a rebalancing is in progress.
+    Look(const tables::Health& health, bool moves) : health_(health), moves_(moves) {}
 
-    /// Whether enough nodes are up to meet the consistency level `level` for each of `tokens`.
-    bool reaches(ring::Placement& placement, const std::vector<Token>& tokens, const Consistency& level) {
+    /// Returns how the worst of `tokens` is read at the consistency level `level`.
+    Service reads(ring::Placement& placement, const std::vector<Token>& tokens, const Consistency& level, bool strict) {
+        Service worst = Service::full;
         for (const Token token : tokens) {
-            auto needs = writes_ ? placement.write_needs(level, token) : placement.needs(level, token);
-            if (!needs) return true;  // This level is invalid for the table, whichever nodes are up.
-            if (!reaches(placement, *needs, token)) return false;
+            const auto needs = placement.needs(level, token);
+            if (!needs) break;  // This level is invalid for the table, whichever nodes are up.
+            if (has_read_quorum(placement, *needs, token, false)) continue;
+            if (strict || !has_read_quorum(placement, *needs, token, true)) return Service::refused;
+            worst = Service::degraded;
+        }
+        return worst;
+    }
+
+    /// Whether each of `tokens` can be written at the consistency level `level`.
+    bool writes(ring::Placement& placement, const std::vector<Token>& tokens, const Consistency& level, bool strict) {
+        for (const Token token : tokens) {
+            const auto needs = placement.write_needs(level, token);
+            if (!needs) break;
+            if (!has_write_quorum(placement, *needs, token, strict)) return false;
         }
         return true;
     }
 
 private:
-    bool reaches(ring::Placement& placement, const std::shared_ptr<const ring::Needs>& needs, Token token) {
-        const Walk& walk = writes_ ? placement.writers(token) : placement.walk(token);
-        if (writes_)
-            tables::choose_writers(walk, {}, WithRoom(health_), targets_);
-        else
-            tables::choose_readers(walk, {}, health_, false, targets_);
+    /// With `substitutes`, fallback nodes and replicas that are being rebuilt count too. They hold only some of the
+    /// keys, so a complete replica must still be among the nodes that are asked (coordinator/degraded_read.h).
+    bool has_read_quorum(ring::Placement& placement, const std::shared_ptr<const ring::Needs>& needs, Token token,
+                         bool substitutes) {
+        const Walk& walk = placement.walk(token);
+        tables::choose_readers(walk, {}, health_, substitutes, targets_);
         quorum_.init(needs, walk.owners, placement.ring().epoch, true);
+        bool is_known = false;
         for (const tables::Target& target : targets_) {
             const View datacentre = placement.datacentre_of(target.node);
+            const bool is_complete = target.owner() && (moves_ || health_.is_whole(target.node));
+            is_known = is_known || (is_complete && quorum_.awaits(datacentre));
+            if (is_complete || substitutes) quorum_.ask(datacentre, false);
+        }
+        return is_known && !quorum_.impossible({});
+    }
+
+    bool has_write_quorum(ring::Placement& placement, const std::shared_ptr<const ring::Needs>& needs, Token token,
+                          bool strict) {
+        const Walk& walk = placement.writers(token);
+        tables::choose_writers(walk, {}, WithRoom(health_), targets_);
+        quorum_.init(needs, walk.owners, placement.ring().epoch, !strict);
+        for (const tables::Target& target : targets_) {
+            const NodeId replica = target.owner() ? target.node : target.absent;
+            // As in QuorumWrite, a fallback node counts for a data centre only if its replica is there too.
+            const View datacentre = placement.datacentre_of(target.node);
             // While a partition moves, a write needs a quorum of both its old and its new replicas. A read does not.
-            if (writes_)
-                quorum_.ask(datacentre, !target.owner(),
-                            placement.sides(token, target.owner() ? target.node : target.absent));
-            else if (moves_ || health_.is_whole(target.node))
-                quorum_.ask(datacentre, false);
+            quorum_.ask(datacentre == placement.datacentre_of(replica) ? datacentre : View{}, !target.owner(),
+                        placement.sides(token, replica));
         }
         return !quorum_.impossible({});
     }
 
     const tables::Health& health_;
-    bool writes_;
     bool moves_;
     std::vector<tables::Target> targets_;
     request::Quorum quorum_;
@@ -110,39 +141,50 @@ RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& 
     RefusedRequests out;
     if (catalogue.ring()->claims.empty()) return out;
     const bool moves = catalogue.topology().moves();
-    Look reads(health, false, moves);
-    Look writes(health, true, moves);
-    std::map<std::pair<const ring::Placement*, std::pair<Level, std::uint32_t>>, std::pair<bool, bool>> known;
+    Look look(health, moves);
+    struct Served {
+        Service reads = Service::full;
+        bool writes = true;
+    };
+    std::map<std::tuple<const ring::Placement*, Level, std::uint32_t, bool>, Served> known;
     std::map<const ring::Placement*, std::vector<Token>> tokens;
     for (const port::Table& table : catalogue.tables()) {
         const ring::Placement& placement = *catalogue.at(table.id).placement;
         if (const auto [at, is_new] = tokens.try_emplace(&placement); is_new)
             at->second = tokens_to_check(placement, catalogue.topology(), health);
     }
-    auto look = [&](ring::Placement& placement, const Consistency& level) {
-        auto [at, is_new] = known.try_emplace({&placement, {level.level, level.count}});
+    const auto served = [&](const port::Table& table, const Consistency& level) {
+        ring::Placement& placement = *catalogue.at(table.id).placement;
+        const auto [at, is_new] = known.try_emplace({&placement, level.level, level.count, table.owners_only});
         if (is_new)
-            at->second = {reads.reaches(placement, tokens[&placement], level),
-                          writes.reaches(placement, tokens[&placement], level)};
+            at->second = {look.reads(placement, tokens[&placement], level, table.owners_only),
+                          look.writes(placement, tokens[&placement], level, table.owners_only)};
         return at->second;
     };
     for (const port::Table& table : catalogue.tables()) {
-        ring::Placement& placement = *catalogue.at(table.id).placement;
-        const bool is_served = catalogue.at(table.id).is_serial()
-                                   ? has_majorities(placement, tokens[&placement], health, moves)
-                                   : look(placement, table.read).first && look(placement, table.write).second;
-        if (!is_served) out.tables.push_back(table.name);
+        if (catalogue.at(table.id).is_serial()) {
+            ring::Placement& placement = *catalogue.at(table.id).placement;
+            if (!has_majorities(placement, tokens[&placement], health, moves)) out.tables.push_back(table.name);
+            continue;
+        }
+        const Service reads = served(table, table.read).reads;
+        const bool writes = served(table, table.write).writes;
+        if (reads == Service::refused || !writes)
+            out.tables.push_back(table.name);
+        else if (reads == Service::degraded)
+            out.degraded_tables.push_back(table.name);
+        if (reads == Service::refused && writes) out.writable_tables.push_back(table.name);
     }
     for (Level level : {Level::one, Level::quorum, Level::all}) {
-        bool read = true;
-        bool written = true;
+        Served worst;
         for (const port::Table& table : catalogue.tables()) {
-            const auto [reads_reach, writes_reach] = look(*catalogue.at(table.id).placement, {level, 0});
-            read = read && reads_reach;
-            written = written && writes_reach;
+            if (catalogue.at(table.id).is_serial()) continue;  // Its requests cannot choose a level.
+            const Served one = served(table, {level, 0});
+            worst = {std::max(worst.reads, one.reads), worst.writes && one.writes};
         }
-        if (!read) out.reads.push_back(level);
-        if (!written) out.writes.push_back(level);
+        if (worst.reads == Service::refused) out.reads.push_back(level);
+        if (worst.reads == Service::degraded) out.degraded_reads.push_back(level);
+        if (!worst.writes) out.writes.push_back(level);
     }
     return out;
 }

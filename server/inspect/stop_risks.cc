@@ -8,6 +8,7 @@
 
 #include "kit/joined.h"
 #include "kit/text.h"
+#include "ring/table_rules.h"
 
 namespace ashlar::server {
 namespace {
@@ -67,13 +68,9 @@ std::span<const NodeId> replicas_of(ring::Placement& placement, Token token, boo
     return std::span(walk.nodes).first(walk.owners);
 }
 
-bool is_local_level(const Consistency& level) {
-    return level.level == Level::local_one || level.level == Level::local_quorum;
-}
-
 /// Whether the table's requests, at its default levels, stay within one data centre.
 bool has_local_levels(const tables::ServedTable& served) {
-    return !served.is_serial() && is_local_level(served.table->read) && is_local_level(served.table->write);
+    return !served.is_serial() && ring::is_local(served.table->read) && ring::is_local(served.table->write);
 }
 
 /// A replica set in which too few replicas would remain if the nodes were stopped.
@@ -96,7 +93,7 @@ public:
         : index_(index), placement_(placement), next_ring_(*topology.layouts().back()), moves_(topology.moves()) {}
 
     Shortfalls of(const Consistency& read, const Consistency& write) {
-        const Consistency majority{is_local_level(read) && is_local_level(write) ? Level::local_quorum : Level::quorum,
+        const Consistency majority{ring::is_local(read) && ring::is_local(write) ? Level::local_quorum : Level::quorum,
                                    0};
         for (Token token = 0;; ++token) {
             check(token, read, false);
@@ -115,7 +112,7 @@ private:
             return writes ? placement_.write_needs(at, token) : placement_.needs(at, token);
         };
         // The stop must be safe for clients in every data centre, so check a local consistency level as each_quorum.
-        const bool is_local = is_local_level(level);
+        const bool is_local = ring::is_local(level);
         auto needs = needs_of(is_local ? Consistency{Level::each_quorum, 0} : level);
         if (!needs && is_local) needs = needs_of(level);
         // Use a plain quorum if the table lies in a single data centre and this node is in another one.

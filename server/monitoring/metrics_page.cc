@@ -158,6 +158,10 @@ void write_replication(const MetricsFacts& facts, MetricText& out) {
                "Tables that are unavailable at their default consistency levels for at least some keys, because nodes "
                "are down.")
         .value(status.refused_tables.size());
+    out.metric("ashlar_degraded_tables",
+               "Available tables in which some keys have too few replicas for their default read level, so that reads "
+               "are degraded, and scans and strict reads fail.")
+        .value(status.degraded_tables.size());
     out.metric("ashlar_hints_pending", "Hints stored for nodes that missed writes.").value(hints);
     out.metric("ashlar_hints_pending_bytes", "Size of the hints stored for other nodes.").value(hint_bytes);
     out.metric("ashlar_hints_limit_bytes", "Maximum size of the stored hints (limits.hint_bytes).")

@@ -30,12 +30,15 @@ Readiness readiness_of(const StatusFacts& status, bool stopping) {
     for (const NodeStatus& node : status.nodes) {
         if (node.entry.node == status.node) missing_milli = node.entry.refilling_milli;
         if (node.is_force_removed) continue;
+        const Member* placed = status.ring->member(node.entry.node);
+        const std::string& datacentre = placed != nullptr ? placed->datacentre : node.entry.datacentre;
+        if (status.local_datacentre && datacentre != *status.local_datacentre) continue;
         members += node.member ? 1 : 0;
         up += node.member && node.state != PeerState::down ? 1 : 0;
     }
     if (2 * up < members && !status.refused_tables.empty())
-        return {false,
-                kit::text("this node can reach only ", up, " of ", members, " nodes; ", status.verdict.sentence)};
+        return {false, kit::text("this node can reach only ", up, " of ", members, " nodes",
+                                 status.local_datacentre ? " in its data centre; " : "; ", status.verdict.sentence)};
     if (missing_milli != 0)
         return {false, kit::text("this node is being rebuilt from the other replicas, and ", (missing_milli + 9) / 10,
                                  " % of the data remains to be synchronised. Keep the other nodes running")};

@@ -21,6 +21,9 @@ struct Readiness {
 
 /// A node is not ready while it stops, is outside the ring, cannot reach most members, or is being rebuilt. Load
 /// balancers use readiness to route requests, and rolling restarts wait for it before they stop the next node.
+///
+/// If the node serves a table at a local consistency level, only the members in its own data centre count, because its
+/// site is meant to keep working without the others.
 Readiness readiness_of(const StatusFacts& status, bool stopping);
 
 class NodePages {

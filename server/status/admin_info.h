@@ -112,6 +112,9 @@ struct StatusFacts {
     std::vector<std::string> refused_tables;  ///< Tables with keys that are unavailable at the default levels.
     std::size_t requests_in_flight = 0;
     bool serves_requests = true;
+    std::vector<std::string> degraded_tables{};  ///< See RefusedRequests::degraded_tables.
+    /// This node's data centre, if it has replicas of a table with a local default consistency level.
+    std::optional<std::string> local_datacentre{};
 };
 
 /// Admin jobs, and the names of the nodes in their reports.

@@ -198,15 +198,27 @@ Verdict verdict_of(const node::Facts& facts, const RefusedRequests& refused, con
         return out;
     }
     const std::string levels_refused = refusals(refused);
+    const std::string degraded = kit::text("reads of some keys of ", kit::joined(refused.degraded_tables),
+                                           " are degraded, and scans and strict reads of those keys are failing");
     if (!refused.tables.empty()) {
         out.health = Health::refusing;
         out.sentence = kit::text("requests to ", kit::joined(refused.tables), " are failing",
                                  levels_refused.empty() ? "" : " (" + levels_refused + ", for at least some keys)",
                                  because(causes));
-    } else if (!levels_refused.empty()) {
+        if (!refused.writable_tables.empty())
+            out.sentence += kit::text("; writes to ", kit::joined(refused.writable_tables), " still succeed");
+        if (!refused.degraded_tables.empty()) out.sentence += "; " + degraded;
+    } else if (!refused.degraded_tables.empty()) {
         out.health = Health::warning;
-        out.sentence = kit::text("all tables are available at their default consistency levels, but ", levels_refused,
-                                 " are failing", because(causes));
+        out.sentence = degraded + because(causes);
+        if (!levels_refused.empty()) out.sentence += kit::text("; ", levels_refused, " are failing too");
+    } else if (!levels_refused.empty() || !refused.degraded_reads.empty()) {
+        std::vector<std::string> parts;
+        if (!levels_refused.empty()) parts.push_back(levels_refused + " are failing");
+        if (!refused.degraded_reads.empty()) parts.push_back(levels("reads", refused.degraded_reads) + " are degraded");
+        out.health = Health::warning;
+        out.sentence = kit::text("all tables are available at their default consistency levels, but ", parts.front(),
+                                 parts.size() > 1 ? ", and " + parts.back() : "", because(causes));
     } else if (!causes.hung.empty()) {
         out.health = Health::warning;
         out.sentence = kit::text("writes that need every replica may time out", because(causes));

@@ -10,6 +10,7 @@
 #include "kit/text.h"
 #include "node/first_start.h"
 #include "node/interfaces.h"
+#include "ring/table_rules.h"
 #include "server/inspect/refused_requests.h"
 #include "server/mirrors/lag_watch.h"
 #include "server/planning/group_notes.h"
@@ -268,6 +269,15 @@ std::vector<std::string> tables_without_replicas(const node::Metadata& node) {
     return out;
 }
 
+/// Whether this node can serve some table at a default consistency level that stays within its data centre.
+bool serves_local_levels(tables::Catalogue& catalogue) {
+    if (catalogue.ring()->claims.empty()) return false;
+    for (const port::Table& table : catalogue.tables())
+        for (const Consistency& level : {table.read, table.write})
+            if (ring::is_local(level) && catalogue.at(table.id).placement->needs(level)) return true;
+    return false;
+}
+
 StatusFacts status_of(const NodeInfo& at, bool counters) {
     const ledger::State& state = at.ledger.state();
     node::Facts facts = at.node->facts();
@@ -325,6 +335,8 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
         for (std::string& one : unreached(at, facts, lasting)) out.verdict.warn(std::move(one));
     out.security = security_of(at, facts);
     out.refused_tables = std::move(refused.tables);
+    out.degraded_tables = std::move(refused.degraded_tables);
+    if (serves_local_levels(metadata.catalogue)) out.local_datacentre = metadata.catalogue.seat().datacentre;
     out.requests_in_flight = facts.requests_in_flight;
     out.serves_requests = facts.serves_requests;
     // A node that has stopped serving ignores gossip, so it could advise replacing members that are healthy.

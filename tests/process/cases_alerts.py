@@ -22,7 +22,7 @@ ONE = RequestOptions(consistency=Consistency(level=constants.LEVEL_ONE))
 
 # The alert rules that each test class covers.
 OF_CLUSTERS = {"AshlarRequestsSlow", "AshlarRequestsFail", "AshlarNodeDown", "AshlarNotScraped", "AshlarHintsNearlyFull",
-               "AshlarReplicasNotCompared", "AshlarRequestsRefused"}
+               "AshlarReplicasNotCompared", "AshlarRequestsRefused", "AshlarReadsDegraded"}
 OF_NODES = {"AshlarProblem", "AshlarConnectionsRefused", "AshlarDataDamaged", "AshlarBackupTooOld", "AshlarTableNearQuota",
             "AshlarDiskHangs", "AshlarMirrorBehind", "AshlarMirrorStopped"}
 OF_DISKS = {"AshlarDiskNearlyFull", "AshlarWritesRefused"}
@@ -91,6 +91,14 @@ class ClusterAlerts(Failing):
             prometheus.wait_firing("AshlarHintsNearlyFull", "AshlarReplicasNotCompared", patience_s=2 * PATIENCE_S)
             cluster.kill(1)
             prometheus.wait_firing("AshlarRequestsRefused")
+
+    def test_degraded_reads_have_their_own_alert(self):
+        cluster = Cluster(self.workspace, 4, partitioner__equal_partitions__partitions=16, **QUICK).start()
+        prometheus = self.watch(cluster.daemons[0])
+        cluster.kill(2)
+        cluster.kill(3)
+        prometheus.wait_firing("AshlarReadsDegraded")
+        self.assertNotIn("AshlarRequestsRefused", prometheus.firing())
 
 
 class NodeAlerts(Failing):

@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "kit/text.h"
 #include "server/inspect/refused_requests.h"
 #include "test_cluster.h"
 
@@ -33,15 +34,64 @@ TEST(LevelAvailability, TheLevelsAndTablesThatFailWithNodesDownAreListed) {
     EXPECT_TRUE(cluster.put(1, "key", "value", one).ok());
 }
 
-TEST(LevelAvailability, FallbackNodesCountForWritesButNotForReads) {
-    TestCluster cluster(5);
+TEST(LevelAvailability, AKeyWithOneReplicaLeftIsDegradedAndOneWithNoneIsOnlyWritable) {
+    const std::vector<std::string> table{"default"};
+    TestCluster cluster(6);
     cluster.lose({2, 3});
-    const server::RefusedRequests refused = cluster.at(1).refused();
-    EXPECT_TRUE(refused.writes.empty());
-    EXPECT_EQ(refused.reads, (Levels{Level::quorum, Level::all}));
+    server::RefusedRequests refused = cluster.at(4).refused();
+    EXPECT_TRUE(refused.reads.empty() && refused.writes.empty() && refused.tables.empty());
+    EXPECT_EQ(refused.degraded_reads, (Levels{Level::quorum, Level::all}));
+    EXPECT_EQ(refused.degraded_tables, table);
+    EXPECT_TRUE(cluster.get(4, "key", all).item.achieved.degraded);
+
+    cluster.lose({1});
+    refused = cluster.at(4).refused();
+    EXPECT_EQ(refused.reads, (Levels{Level::one, Level::quorum, Level::all}));
+    EXPECT_TRUE(refused.writes.empty() && refused.degraded_reads.empty() && refused.degraded_tables.empty());
+    EXPECT_EQ(refused.tables, table);
+    EXPECT_EQ(refused.writable_tables, table);
 }
 
-TEST(LevelAvailability, ANodeThatIsRebuildingDoesNotCountForReads) {
+/// Fails every combination of nodes other than the coordinator, and compares the status with real requests.
+void expect_status_to_match_requests(const ClusterOptions& options, const kit::SettingTexts& settings) {
+    const std::uint32_t nodes = options.nodes * options.datacentres;
+    for (std::uint32_t down = 0; down < 1u << (nodes - 1); ++down) {
+        TestCluster cluster(options);
+        const port::Ticket ticket = cluster.at(1).ask({port::AlterTable{"default", settings}});
+        cluster.run(seconds(1));
+        ASSERT_TRUE(cluster.at(1).take(ticket).value().ok());
+        for (std::uint32_t node = 1; node < nodes; ++node)
+            if ((down >> (node - 1) & 1) != 0) cluster.lose({node});
+        bool reads = true, writes = true, degraded = false;
+        for (int key = 0; key < 40; ++key) {
+            const Answer read = cluster.get(nodes, kit::text("read ", key));
+            reads = reads && read.ok();
+            degraded = degraded || read.item.achieved.degraded;
+            writes = writes && cluster.put(nodes, kit::text("written ", key), "value").ok();
+        }
+        const server::RefusedRequests refused = cluster.at(nodes).refused();
+        EXPECT_EQ(refused.tables.empty(), reads && writes) << down;
+        EXPECT_EQ(!refused.writable_tables.empty(), !reads && writes) << down;
+        EXPECT_EQ(!refused.degraded_tables.empty(), reads && writes && degraded) << down;
+    }
+}
+
+TEST(LevelAvailability, TheStatusMatchesRequestsWhicheverNodesAreDown) {
+    ClusterOptions options{5};
+    expect_status_to_match_requests(options, {{"read", "quorum"}});
+    expect_status_to_match_requests(options, {{"read", "all"}, {"write", "one"}});
+    expect_status_to_match_requests(options, {{"read", "one"}, {"write", "all"}, {"owners-only", "true"}});
+    options.by_claims = true;
+    expect_status_to_match_requests(options, {{"read", "quorum"}});
+}
+
+TEST(LevelAvailability, TheStatusMatchesRequestsAtLocalLevels) {
+    const ClusterOptions options{3, 2, "dotted_version_vector", 2};
+    expect_status_to_match_requests(options, {{"read", "local_quorum"}, {"write", "local_quorum"}});
+    expect_status_to_match_requests(options, {{"read", "local_one"}, {"write", "one"}});
+}
+
+TEST(LevelAvailability, ReadsThatNeedANodeWhichIsRebuildingAreDegraded) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();
     ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
@@ -49,10 +99,10 @@ TEST(LevelAvailability, ANodeThatIsRebuildingDoesNotCountForReads) {
     cluster.run(seconds(4));
     for (std::uint32_t node : {1u, back}) {
         const server::RefusedRequests refused = cluster.at(node).refused();
-        EXPECT_EQ(refused.reads, Levels{Level::all}) << node;
-        EXPECT_TRUE(refused.writes.empty()) << node;
+        EXPECT_EQ(refused.degraded_reads, Levels{Level::all}) << node;
+        EXPECT_TRUE(refused.reads.empty() && refused.writes.empty()) << node;
     }
-    EXPECT_FALSE(cluster.get(1, "key", all).ok());
+    EXPECT_TRUE(cluster.get(1, "key", all).item.achieved.degraded);
 }
 
 TEST(LevelAvailability, ANodeWithAFullDiskDoesNotCountForWrites) {

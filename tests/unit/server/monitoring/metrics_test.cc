@@ -188,6 +188,21 @@ TEST_F(ReadinessTest, AnIsolatedNodeIsNotReadyOnlyIfItAlsoHasToRefuseRequests) {
     EXPECT_TRUE(readiness_of(status_, false).ready) << "cut off, but one node is enough for its tables";
 }
 
+TEST_F(ReadinessTest, ANodeThatServesLocalLevelsCountsOnlyItsOwnDataCentre) {
+    const auto is_ready_with = [this](int up, std::initializer_list<std::size_t> in_east) {
+        nodes(up, 7 - up);
+        for (const std::size_t at : in_east) status_.nodes[at].entry.datacentre = "east";
+        return readiness_of(status_, false).ready;
+    };
+    status_.refused_tables = {"default"};
+    EXPECT_FALSE(is_ready_with(3, {0, 1, 2}));
+    status_.local_datacentre = "east";
+    EXPECT_TRUE(is_ready_with(3, {0, 1, 2}));
+    EXPECT_TRUE(is_ready_with(2, {0, 1, 2}));
+    EXPECT_FALSE(is_ready_with(1, {0, 1, 2}));
+    EXPECT_FALSE(is_ready_with(5, {0, 5, 6})) << "the other site cannot help";
+}
+
 TEST_F(ReadinessTest, ANodeIsNotReadyWhileItIsStoppingHasNoRingOrDuplicatesAnotherNode) {
     nodes(1, 0);
     EXPECT_FALSE(readiness_of(status_, true).ready);

@@ -44,6 +44,23 @@ TEST(ClusterHealth, IsGoodOnlyWhileEveryNodeReachesEveryOther) {
     EXPECT_EQ(verdict(nodes).health, Health::good) << "a node that only waits serves nobody";
 }
 
+TEST(ClusterHealth, DegradedReadsAreAWarningAndUnreadableKeysARefusal) {
+    node::Facts facts;
+    facts.epoch = Epoch{1};
+    RefusedRequests refused;
+    const auto says = [&](Health health, View words) {
+        const Verdict out = verdict_of(facts, refused, {member("n1")}, {});
+        EXPECT_EQ(out.health, health) << out.sentence;
+        EXPECT_NE(out.sentence.find(words), std::string::npos) << out.sentence;
+    };
+    refused.degraded_reads = {Level::all};
+    says(Health::warning, "but reads at level all are degraded");
+    refused.degraded_tables = {"carts"};
+    says(Health::warning, "keys of carts are degraded, and scans and strict reads of those keys are failing");
+    refused.tables = refused.writable_tables = {"audit"};
+    says(Health::refusing, "; writes to audit still succeed; reads of some keys of carts are degraded");
+}
+
 TEST(ClusterHealth, ANodeThatHasStoppedServingDoesNotReportAvailability) {
     node::Facts facts;
     facts.epoch = Epoch{1};
