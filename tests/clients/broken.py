@@ -263,7 +263,7 @@ FAULTS: dict[str, list[Patch]] = {
     "feed-ends-with-a-permanent-error": [("_feed.py", "UNSUPPORTED) from None\n            raise", "UNSUPPORTED) from None\n            self.ended = True\n            return")],
     "write-overwrites-when-its-read-is-unavailable": [("_rules.py", "if is_optional and code", "if False and code")],
     "write-overwrites-when-its-read-fails-otherwise": [NEEDS_ITS_READ],
-    "write-is-not-sent-when-its-read-is-rejected": [("_calls.py", "        except Unavailable:\n", "        except AshlarError:\n")],
+    "write-is-not-sent-when-its-read-is-rejected": [("_calls.py", "        except Unavailable as why:\n", "        except AshlarError as why:\n")],
     "silent-read-leaves-time-for-the-write": [("_calls.py", "(self.core.clock() + limits.end) / 2", "limits.end")],
     "read-before-a-write-moves-on-from-a-broken-connection": [("_rules.py", "if is_optional and code in NO_QUORUM and not unanswered:", "if is_optional:")],
     "failed-read-is-not-remembered": [("_calls.py", "            if self.core.closed:\n", "            self.core.unread[self.table] = math.inf\n            if self.core.closed:\n")],
@@ -284,6 +284,7 @@ FAULTS: dict[str, list[Patch]] = {
     "data-centre-that-was-removed-is-not-rejected": [("_rules.py", "            self.is_centre_unseen = False\n", "            return False\n")],
     "data-centre-is-not-rejected-without-a-ring": [("_rules.py", "return bool(centres) and self.is_centre_unseen", "return self.is_centre_unseen")],
     "fifth-address-is-reached": [("_ring.py", "random.sample(self.seeds, len(self.seeds))", "self.seeds"), ("_nodes.py", "2 * share / max(", "4 * share / max(")],
+    "write-avoids-the-node-at-which-its-read-ran-out": [("_rules.py", " and not (is_optional and took >= PATIENCE)", "")],
 }
 
 

@@ -297,3 +297,13 @@ def fifth_address_is_reached(t: Trial) -> None:
     for command in ({"do": "get", "key": "a"}, PUT, PUT):  # Repeat, because a library may try the addresses in a random order.
         t.ask("connect", **t.options)
         t.ask(**command)
+
+
+@case(nodes=3, timeout_ms=12_000)
+def write_avoids_the_node_at_which_its_read_ran_out(t: Trial) -> None:
+    """The read waits at two silent nodes, and its half of the timeout ends at the second. The write must not wait there again."""
+    t.ask("get", key="a", timeout_ms=30_000)
+    for node in t.nodes[:2]:
+        node.does(get=[hang], put=[hang])
+    t.ask(**PUT)
+    expect([one.node for one in t.calls("put")] == [t.nodes[2]], "the put was sent to a node that had not answered its read")

@@ -138,9 +138,11 @@ class Calls(Generic[V]):
             yield from self.core.first_ring(limits, False)
         try:
             return (yield from read(Limits((self.core.clock() + limits.end) / 2, limits.share, limits.level, limits.first, is_optional=True)))
-        except Unavailable:
+        except Unavailable as why:
             if self.core.closed:
                 raise
+            if not why.code:  # No node has responded.
+                self.core.postpone_probes()
             return None
         except NotAuthorized:
             self.core.unread[self.table] = self.core.clock() + UNREAD

@@ -101,6 +101,12 @@ class Nodes:
             rest.until, rest.tried = now + max(self.timeout / 4, PATIENCE) + PATIENCE, True
             return True
 
+    def postpone_probes(self) -> None:
+        """Keeps the next request from probing a failed node, because its call has already used up much of its time."""
+        with self.lock:
+            for rest in self.resting.values():
+                rest.until = max(rest.until, self.clock() + PATIENCE)
+
     def is_resting(self, node: str) -> bool:
         """Whether the node has failed and some other node has not."""
         return node in self.resting and any(one not in self.resting for one in (*self.ring.nodes, *self.ring.seeds))

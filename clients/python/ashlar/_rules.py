@@ -277,8 +277,9 @@ class Core(Nodes):
                 took = self.clock() - request.began  # `began` may have advanced while the attempt waited for a connection.
                 if lost.busy or code == NOT_AUTHORIZED:
                     pass
-                elif request.span < whole and took > 0.9 * request.span:
-                    self.unanswered(node)  # The attempt was too short to show that the node hangs.
+                elif request.span < whole and took > 0.9 * request.span and not (is_optional and took >= PATIENCE):
+                    # The attempt was too short to show that the node hangs. The write that follows an optional read avoids it anyway.
+                    self.unanswered(node)
                 else:
                     self.failed(node, sentence, silent=took > 0.9 * min(request.span, request.opening))
                 if node not in self.known:  # Other addresses that have never responded may be unreachable too, so they are tried last.

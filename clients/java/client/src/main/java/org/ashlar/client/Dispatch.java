@@ -51,7 +51,7 @@ final class Dispatch {
                     continue;
                 }
             }
-            long began = client.hooks.onCall() == null ? 0 : Time.now();
+            long began = client.hooks.onCall() == null && !deadline.isOptional() ? 0 : Time.now();
             try {
                 Response response = attempt(node, isGuess);
                 deadline.operation().recordTiming(response.timing);
@@ -61,6 +61,9 @@ final class Dispatch {
             } catch (AttemptFailure failure) {
                 if (failure.kind != AttemptFailure.Kind.REROUTE || deadline.isOver() || client.background.isClosed()) {
                     report(node, began, failure);
+                    if (deadline.isOptional() && failure.isUnanswered() && deadline.remaining() <= 0) {
+                        steerWriteAway(node, Time.now() - began);
+                    }
                     prepareRetry(node, failure);
                 }
             }
@@ -222,6 +225,16 @@ final class Dispatch {
         }
         if (canBeSettled() && !request.mayBeApplied) {
             request.id = RequestIds.next(); // A serial table rejects old IDs for a key that is written often.
+        }
+    }
+
+    /** Keeps the write that follows an optional read from the nodes at which that read has used up its time. */
+    private void steerWriteAway(Node last, long waited) {
+        if (waited >= Deadline.MIN_ATTEMPT) {
+            client.avoid(last, "it has not responded to a read", true);
+        }
+        for (Node node : tried) {
+            node.health.postponeProbe();
         }
     }
 

@@ -68,6 +68,16 @@ final class Health {
         }
     }
 
+    /** Keeps the next request from probing the node, if it has failed. */
+    void postponeProbe() {
+        lock.lock();
+        try {
+            avoidUntil = Math.max(avoidUntil, Time.now() + Deadline.MIN_ATTEMPT);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Ends the backoff, and returns whether there was one. */
     boolean recordSuccess() {
         if (backoff == 0) {
