@@ -268,6 +268,7 @@ FAULTS: dict[str, list[Patch]] = {
     "read-before-a-write-moves-on-from-a-broken-connection": [("_rules.py", "if is_optional and code in NO_QUORUM and not unanswered:", "if is_optional:")],
     "failed-read-is-not-remembered": [("_calls.py", "            if self.core.closed:\n", "            self.core.unread[self.table] = math.inf\n            if self.core.closed:\n")],
     "batch-overwrites-only-the-keys-that-it-cannot-read": [("_batches.py", "read.get(place, overwrite)", "overwrite")],
+    "ring-reveals-a-serial-table-when-a-read-does-not": [("_batches.py", "found = None if calls.serial else", "found = None if False else")],
     "lost-overwrite-is-retried-with-its-request-id": [("_batches.py", "request.repeated = any(", "request.repeated = not any(")],
     "lost-overwrite-is-not-retried-at-older-nodes": [RETRIES_AT_OLDER_NODES],
     "crdt-operation-needs-no-read": [("_calls.py", "        good = yield from self.core.call(request, raw, limits)\n",

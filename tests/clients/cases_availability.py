@@ -129,6 +129,16 @@ def batch_overwrites_only_the_keys_that_it_cannot_read(t: Trial) -> None:
     expect(contexts == {b"down": None, b"fine": b"what was read"}, f"the first batch for a table had the contexts {contexts}")
 
 
+@case()
+def ring_reveals_a_serial_table_when_a_read_does_not(t: Trial) -> None:
+    """A serial table would treat a context as a condition, so a batch must not send one merely because it could not read the table's kind."""
+    t.nodes[0].ring["tables"] = [{"name": "t", "serial": True}]
+    t.nodes[0].does(get=[error("UNAVAILABLE")])
+    t.ask("connect", **t.options)
+    t.ask(**PUT_MANY)
+    expect(overwrites(t.calls("multi_put")[0]), f"the batch is {t.calls('multi_put')[0].request}")
+
+
 @case(nodes=2)
 def lost_overwrite_is_retried_with_its_request_id(t: Trial) -> None:
     """From API version 12 on, a node never lets a marked retry replace a newer write, in any kind of table. An overwrite is therefore
