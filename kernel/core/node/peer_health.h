@@ -15,8 +15,10 @@ public:
         return state_.agreed.has_lost(node) ? PeerState::down : members_.state(node);
     }
     View datacentre(NodeId node) const override {
-        const wire::RosterEntry* entry = members_.entry(node);
-        return entry == nullptr ? View{} : View(entry->datacentre);
+        if (const wire::RosterEntry* entry = members_.entry(node)) return entry->datacentre;
+        // A member that has been down since before this node started may have no gossip entry here.
+        const Member* member = state_.agreed.ring.member(node);
+        return member == nullptr ? View{} : View(member->datacentre);
     }
     bool known(NodeId node) const override { return members_.entry(node) != nullptr; }
     std::uint64_t counters(NodeId node) const override {

@@ -30,10 +30,14 @@ Target stand_in(const Walk& walk, NodeId owner, const Health& health, const std:
 }
 
 void add_stand_ins(const Walk& walk, const Health& health, std::vector<Target>& out) {
-    for (std::uint32_t i = 0; i < walk.owners; ++i) {
-        if (!down(health, walk.nodes[i])) continue;
-        Target target = stand_in(walk, walk.nodes[i], health, out);
-        if (target.node.value != 0) out.push_back(target);
+    // A stand-in counts for a local level only if it replaces an owner of its own data centre, so those choose first.
+    for (const bool only_near : {true, false}) {
+        for (std::uint32_t i = 0; i < walk.owners; ++i) {
+            const NodeId owner = walk.nodes[i];
+            if (!down(health, owner) || std::ranges::find(out, owner, &Target::absent) != out.end()) continue;
+            const Target target = stand_in(walk, owner, health, out);
+            if (target.node.value != 0 && (!only_near || health.near(target.node, owner))) out.push_back(target);
+        }
     }
 }
 

@@ -91,6 +91,7 @@ void TestNode::restart() {
                                                    : resolver_name() == "crdt"          ? applies_operations
                                                                                         : std::uint64_t{0};
     if (resolver_name() != "crdt") parts.resolver_capabilities[resolver_name()] |= prefers_later_expiry;
+    if (resolver_name() == "vector_clock") parts.resolver_capabilities["vector_clock"] |= per_key_counters;
     if (resolver_name() == "serial") parts.resolver_capabilities["serial"] |= ordered_by_leader;
     parts.engine = engine.get();
     if (keeps_checkpoints) parts.engine_disk = &disk;

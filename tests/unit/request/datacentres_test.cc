@@ -29,6 +29,31 @@ TEST(TwoDatacentres, AWriteCrossesOnceAndReachesEveryOwner) {
     for (std::uint32_t node = 1; node <= 6; ++node) EXPECT_EQ(held(cluster, node, "key"), Bytes(1000, 'x')) << node;
 }
 
+// Nodes 1 and 3 are the replicas. Node 4 is the only fallback node that can count for a local level in its data centre.
+TEST(TwoDatacentres, AFallbackNodeIsKeptForTheReplicaOfItsOwnDataCentre) {
+    for (const bool is_detected : {true, false}) {
+        TestCluster cluster(ClusterOptions{2, 1, "dotted_version_vector", 2});
+        cluster.lose({2});
+        if (is_detected) {
+            cluster.lose({1, 3});
+        } else {
+            cluster.isolate(1);
+            cluster.silence(3, 4);
+        }
+        const Answer put = cluster.put(4, "key", "value", local_quorum);
+        EXPECT_TRUE(put.ok()) << is_detected << ": " << put.value();
+    }
+}
+
+TEST(TwoDatacentres, ARestartedNodeKnowsTheDataCentreOfAReplicaThatItHasNotHeardFrom) {
+    TestCluster cluster(ClusterOptions{2, 1, "dotted_version_vector", 2});
+    cluster.lose({1, 2, 3});
+    cluster.at(4).restart();
+    cluster.run(seconds(2));
+    const Answer put = cluster.put(4, "key", "value", local_quorum);
+    EXPECT_TRUE(put.ok()) << put.value();
+}
+
 TEST(TwoDatacentres, ARelayThatIsSilentIsPassedByAndNoAnswerCountsTwice) {
     // Any of the three may be the relay.
     for (std::uint32_t lost : {4u, 5u, 6u}) {

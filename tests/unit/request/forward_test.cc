@@ -102,6 +102,70 @@ TEST(Forwarding, ACrdtOperationIsNeverAppliedTwice) {
     }
 }
 
+TEST(Forwarding, ANodeCoordinatesAWriteItselfIfNoOtherNodeResponds) {
+    for (const bool is_silent : {false, true}) {
+        TestCluster cluster(4);
+        for (std::uint32_t replica : {1u, 2u, 3u}) is_silent ? cluster.silence(4, replica) : cluster.cut(4, replica);
+        const Answer put = cluster.put(4, "key", "value", one);
+        ASSERT_TRUE(put.ok()) << put.value();
+        EXPECT_EQ(put.item.achieved.hints, 1u);
+        cluster.isolate(4, false);
+        cluster.run(seconds(8));
+        EXPECT_EQ(held(cluster, 1, "key"), "value");
+    }
+}
+
+TEST(Forwarding, AStrictWriteThatReachesNoReplicaHasNoEffect) {
+    TestCluster cluster(4);
+    cluster.isolate(4);
+    port::Request request = TestNode::put_request("key", "value");
+    request.consistency = one;
+    request.strict = true;
+    const Answer put = cluster.call(4, request);
+    ASSERT_FALSE(put.ok());
+    EXPECT_FALSE(put.failure->may_have_landed);
+}
+
+TEST(Forwarding, TheNextReplicaIsAskedIfOneIsSilentAndAnotherIsLost) {
+    TestCluster cluster(4);
+    cluster.silence(4, 1);
+    cluster.silence(4, 2);
+    port::Request request = TestNode::put_request("key", "value");
+    request.consistency = one;
+    const port::Ticket ticket = cluster.at(4).send(request);
+    cluster.run(milliseconds(700));
+    cluster.cut(4, 2);
+    cluster.run(milliseconds(200));
+    const auto put = cluster.at(4).take(ticket);
+    ASSERT_TRUE(put);
+    EXPECT_TRUE(put->ok()) << put->value();
+}
+
+TEST(Forwarding, AWriteGoesOnWithoutAReplicaThatSeemsAliveButNeverResponds) {
+    TestCluster cluster(2, 1);
+    cluster.hold_back("forward_request");
+    cluster.hold_back("write_request");
+    const port::Ticket ticket = cluster.at(2).send(TestNode::put_request("key", "value"));
+    for (int round = 0; round < 25; ++round) {
+        ASSERT_TRUE(cluster.get(2, "other").ok());  // The replica's response is a sign of life.
+        cluster.run(milliseconds(100));
+    }
+    const auto put = cluster.at(2).take(ticket);
+    ASSERT_TRUE(put);
+    ASSERT_TRUE(put->ok()) << put->value();
+    EXPECT_EQ(put->item.achieved.hints, 1u);
+}
+
+TEST(Forwarding, AVectorClockWriteIsNotOfferedToAFallbackNode) {
+    TestCluster cluster(ClusterOptions{5, 3, "vector_clock"});
+    cluster.lose({1, 2, 3});
+    const Answer put = cluster.put(5, "key", "value", one);
+    ASSERT_FALSE(put.ok());
+    EXPECT_EQ(put.failure->error.code, Code::unavailable);
+    EXPECT_FALSE(put.failure->may_have_landed);
+    EXPECT_EQ(cluster.said("forward_request"), 0u);
+}
+
 TEST(Forwarding, AnExactExpiryTimeIsPreserved) {
     for (const bool older : {false, true}) {
         TestCluster cluster(

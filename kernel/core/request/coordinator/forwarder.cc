@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "kit/text.h"
 #include "request/coordinator/forward_messages.h"
 #include "request/coordinator/quorum_write.h"
 #include "request/coordinator/request_errors.h"
+#include "request/coordinator/silence.h"
 
 namespace ashlar::request {
 namespace {
@@ -35,6 +37,23 @@ bool is_local(const Consistency& consistency) {
     return consistency.level == Level::local_one || consistency.level == Level::local_quorum;
 }
 
+/// Returns the end of an error message that says why a fallback node must not coordinate this write, or an empty
+/// string if it may.
+View why_only_replicas_coordinate(const Operation& op, const tables::ServedTable& table) {
+    // A fallback node drops its copy once it has delivered the hint, so it could give two versions the same number.
+    if ((table.resolver.capabilities & per_key_counters) != 0)
+        return ": the table's conflict resolver needs a replica of the key to number a new version";
+    // A write with its own timestamp, as in a restore, must not replace a newer value, which only a replica can check.
+    // Under last-write-wins the timestamps decide, so any node may coordinate.
+    if (op.written_at.us != 0 && !table.resolver.stamps_decide())
+        return ": a write that sets written_us must be coordinated by a replica of the key";
+    return {};
+}
+
+bool counts_fallback_nodes(const Operation& op) {
+    return !op.strict || op.write_level.level == Level::any;
+}
+
 /// Whether the error is specific to one node, so that another coordinator may succeed.
 bool may_be_done_elsewhere(Code code) {
     switch (code) {
@@ -61,18 +80,16 @@ bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::Ser
     if (!op.writes() || came_from_peer(op)) return false;
     const Walk& walk = table.placement->walk(op.token);
     if (tables::is_owner(walk, context_.catalogue.self())) return false;
+    if (op.forwarding.state.given() && states_.at(op.forwarding.state).is_taken_back) return false;
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
-    // A write with its own timestamp, as in a restore, must not replace a newer value, which only a replica can check.
-    // Under last-write-wins the timestamps decide, so any node may coordinate.
-    if (op.written_at.us != 0 && !table.resolver.stamps_decide())
+    const View needs_replica = why_only_replicas_coordinate(op, table);
+    if (!needs_replica.empty())
         std::erase_if(op.candidates, [&](const auto& target) { return !tables::is_owner(walk, target.node); });
     if (!op.candidates.empty() && op.candidates.front().node == context_.catalogue.self()) return false;
     if (!begin(turn, op, table))
-        lifecycle_.refuse(turn, op.id,
-                          fail(Code::unavailable, op.written_at.us == 0
-                                                      ? "no reachable node can coordinate this write"
-                                                      : "no reachable node can coordinate this write: a write that "
-                                                        "sets written_us must be coordinated by a replica of the key"));
+        lifecycle_.refuse(
+            turn, op.id,
+            fail(Code::unavailable, kit::text("no reachable node can coordinate this write", needs_replica)));
     return true;
 }
 
@@ -121,6 +138,7 @@ void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op)
 
 /// Sends the write to the next reachable candidate, or returns false if there is none. Before a coordinator is chosen,
 /// the candidate is asked whether it is ready. Afterwards, it is asked only to replicate a copy that it already has.
+/// This node is a candidate too, at its place among the fallback nodes.
 bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
     wire::ForwardRequest ask = to_message(op);
     ask.ref = ops_.ref_of(op.id);
@@ -131,7 +149,11 @@ bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
     while (!op.candidates.empty()) {
         const tables::Target target = op.candidates.front();
         op.candidates.erase(op.candidates.begin());
-        if (target.node == context_.catalogue.self() || !ops_.send(turn, target.node, ask)) continue;
+        if (target.node == context_.catalogue.self()) {
+            if (!ask.again && counts_fallback_nodes(op)) return take_back(op), true;
+            continue;
+        }
+        if (!ops_.send(turn, target.node, ask)) continue;
         op.asks.push_back(ReplicaRequest{target, turn.now.steady});
         op.asks.back().finishes = ask.again;
         op.quorum.drop_requirements();  // The chosen coordinator counts the replicas' responses.
@@ -139,6 +161,26 @@ bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
         return true;
     }
     return false;
+}
+
+/// Lets this node coordinate the write as a fallback node. That is safe because no other node has been told to start.
+void Forwarder::take_back(Operation& op) {
+    states_.at(op.forwarding.state).is_taken_back = true;
+    op.asks.clear();
+    op.candidates.clear();
+    op.epoch_wait.until = port::never;
+    op.enter(Stage::queued);
+    ops_.make_ready(op.id);
+}
+
+/// Continues after a node has failed. Returns false if no node is left that could respond.
+bool Forwarder::try_others(const port::Turn& turn, Operation& op) {
+    if (!op.awaits_replicas()) return ask_next(turn, op);
+    const auto is_timely = [](const ReplicaRequest& ask) {
+        return ask.state == ReplicaRequest::State::waiting && !ask.is_silent;
+    };
+    if (std::ranges::none_of(op.asks, is_timely)) pass_by(turn, op);
+    return true;
 }
 
 /// Makes `node` the write's only coordinator. Other replicas may then only replicate a copy that they have received.
@@ -155,7 +197,7 @@ void Forwarder::choose(const port::Turn& turn, Operation& op, NodeId node) {
     const Walk& walk = table->placement->walk(op.token);
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
     std::erase_if(op.candidates, [&](const tables::Target& target) {
-        return target.node == node || !tables::is_owner(walk, target.node);
+        return target.node == node || target.node == context_.catalogue.self() || !tables::is_owner(walk, target.node);
     });
 }
 
@@ -179,7 +221,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     ops_.note_wait(turn, *op, *ask, ready.waited);
     if (ops_.send(turn, from, wire::ForwardStart{ready.ref, ready.there})) {
         ask->sent = turn.now.steady;
-        ask->is_covered = false;
+        ask->is_covered = ask->is_silent = false;
         choose(turn, *op, from);
         return ops_.park(id);
     }
@@ -190,17 +232,24 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
 void Forwarder::pass_by(const port::Turn& turn, Operation& op) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (op.candidates.empty() || table == nullptr) return;
-    const auto is_gone = [&](const ReplicaRequest& ask) {
-        return ask.state != ReplicaRequest::State::waiting || ops_.seems_gone(turn, ask.target.node);
-    };
-    if (tables::is_owner(table->placement->walk(op.token), op.candidates.front().node) ||
-        (!op.strict && std::ranges::all_of(op.asks, is_gone)))
-        (void)ask_next(turn, op);
+    if (!tables::is_owner(table->placement->walk(op.token), op.candidates.front().node)) {
+        if (!counts_fallback_nodes(op)) return;
+        bool waits = false;
+        for (ReplicaRequest& ask : op.asks) {
+            if (ask.state != ReplicaRequest::State::waiting || write_gives_up_at(ask) <= turn.now.steady ||
+                ops_.seems_gone(turn, ask.target.node))
+                continue;
+            ask.is_covered = false;  // Supervisor calls again when the time for this node is up.
+            waits = true;
+        }
+        if (waits) return;
+    }
+    (void)ask_next(turn, op);
 }
 
 void Forwarder::lost(const port::Turn& turn, Operation& op, NodeId node) {
     kit::existing(op.awaited(node), "only an unanswered request can be lost").state = ReplicaRequest::State::no;
-    if (op.awaits_replicas() || ask_next(turn, op)) return ops_.park(op.id);
+    if (try_others(turn, op)) return ops_.park(op.id);
     lifecycle_.refuse(turn, op.id, fail(Code::unavailable, "the connection to the coordinator of the write was lost"));
 }
 
@@ -211,7 +260,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
     if (ask == nullptr) return;
     ops_.note_wait(turn, *op, *ask, answer.waited);
     // If the node was reported as silent, tell the failure detector that it has responded after all.
-    if (ask->is_covered) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
+    if (ask->is_silent) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
     ask->state = answer.fault.none() ? ReplicaRequest::State::yes : ReplicaRequest::State::no;
     if (!answer.fault.none()) {
         // The failed node was asked only to replicate an existing copy, so the chosen coordinator may still succeed.
@@ -226,7 +275,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
             if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
             const auto code = static_cast<Code>(answer.fault.code);
             const bool elsewhere = may_be_done_elsewhere(code) && !is_over_quota(context_.catalogue, *op, code);
-            if (elsewhere && (op->awaits_replicas() || ask_next(turn, *op))) return ops_.park(id);
+            if (elsewhere && try_others(turn, *op)) return ops_.park(id);
         }
     }
     op->quorum.report(achieved_of(answer));

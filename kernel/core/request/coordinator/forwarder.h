@@ -51,9 +51,10 @@ public:
 
 private:
     struct State {
-        NodeId coordinator;  ///< If set, the node that this node has chosen to coordinate the write.
-        NodeId origin;       ///< If set, the node that forwarded the write to this one.
-        wire::Ref ref;       ///< The reference by which the forwarding node identifies the write.
+        NodeId coordinator;          ///< If set, the node that this node has chosen to coordinate the write.
+        NodeId origin;               ///< If set, the node that forwarded the write to this one.
+        wire::Ref ref;               ///< The reference by which the forwarding node identifies the write.
+        bool is_taken_back = false;  ///< No better candidate has responded, so this node coordinates the write.
         void clear() { *this = State{}; }
     };
     struct Admitted {
@@ -67,6 +68,8 @@ private:
     bool begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     void draw_request_id(const tables::ServedTable& table, Operation& op);
     bool ask_next(const port::Turn& turn, Operation& op);
+    void take_back(Operation& op);
+    bool try_others(const port::Turn& turn, Operation& op);
     void choose(const port::Turn& turn, Operation& op, NodeId node);
     void unchoose(Operation& op);
 

@@ -5,6 +5,7 @@
 
 #include "kit/text.h"
 #include "request/coordinator/request_errors.h"
+#include "request/coordinator/silence.h"
 
 namespace ashlar::request {
 namespace {
@@ -19,7 +20,7 @@ bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask, NodeId sel
     if (ask.target.node == self) return op.stage() == Stage::reading && !op.strict && !ask.is_silent && !op.writes();
     switch (op.stage()) {
         case Stage::writing:
-            return ask.relay.value != 0 || (!op.strict && !ask.is_silent);
+            return ask.relay.value != 0 || ((!op.strict || op.write_level.level == Level::any) && !ask.is_covered);
         case Stage::completing:
             return ask.relay.value != 0;
         case Stage::forwarded:
@@ -104,7 +105,7 @@ void Operations::park(base::SlotId id) {
             if (ask.state == ReplicaRequest::State::waiting && !ask.is_covered) look = std::min(look, ask.sent + after);
         }
     }
-    if (const ReplicaRequest* silent = next_silent(*op)) look = std::min(look, silent->sent + silent_after);
+    if (const ReplicaRequest* silent = next_silent(*op)) look = std::min(look, silence_due_at(*op, *silent));
     deadlines_.set(id.index, look);
     // Stage::resending takes no lock, because it creates no version and another write may hold the key's lock by now.
     const bool prepares = op->stage() == Stage::reading || op->stage() == Stage::looking_up;
@@ -329,7 +330,8 @@ LatencyTracker::Read Operations::read_kind(const Operation& op) {
 ReplicaRequest* Operations::next_silent(Operation& op) const {
     ReplicaRequest* next = nullptr;
     for (ReplicaRequest& ask : op.asks) {
-        if (ask.state != ReplicaRequest::State::waiting || (next != nullptr && next->sent <= ask.sent)) continue;
+        if (ask.state != ReplicaRequest::State::waiting) continue;
+        if (next != nullptr && silence_due_at(op, *next) <= silence_due_at(op, ask)) continue;
         if (may_be_passed_by(op, ask, context_.catalogue.self())) next = &ask;
     }
     return next;

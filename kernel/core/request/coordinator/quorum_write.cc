@@ -131,6 +131,9 @@ void QuorumWrite::ask_stand_in(const port::Turn& turn, Operation& op, const tabl
     NodeId owner = failed.owner() ? failed.node : failed.absent;
     tables::Target next = tables::next_stand_in(table->placement->writers(op.token), owner, context_.health, asked);
     if (next.node.value == 0) return;
+    // A node that would not count here stays free for a replica of its own data centre. This node then keeps the hint.
+    if (!op.quorum.awaits(datacentre_of(*table, next)) && op.quorum.awaits(table->placement->datacentre_of(next.node)))
+        return;
     op.asks.push_back(ReplicaRequest{next, turn.now.steady});
     op.quorum.ask(datacentre_of(*table, next), true, sides_of(*table, op, next));
     std::size_t place = op.asks.size() - 1;

@@ -1,8 +1,10 @@
 #include "request/coordinator/supervisor.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "request/coordinator/request_errors.h"
+#include "request/coordinator/silence.h"
 
 namespace ashlar::request {
 
@@ -45,7 +47,7 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
         op.writing.send_at = port::never;
         if (op.is_writing()) parts_.writes.send_unsent(turn, op);
     } else if (ReplicaRequest* ask = ops_.next_silent(op);
-               ask != nullptr && ask->sent + silent_after <= turn.now.steady) {
+               ask != nullptr && silence_due_at(op, *ask) <= turn.now.steady) {
         pass_by_silent(turn, op, *ask);
     } else if (Operations::may_speculate(op)) {
         speculate(turn, op);
@@ -81,15 +83,16 @@ void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRe
         op.waits.note(turn, ask.sent, wire::WaitCause::silent, ask.relay);
         return parts_.writes.bypass_relays(turn, op);
     }
-    ask.is_silent = true;
     const NodeId node = ask.target.node;
-    if (op.is_writing() && !ops_.seems_gone(turn, node)) return;
-    ops_.note_unanswered(turn, op, ask);
-    if (node != context_.catalogue.self()) members_.data_path(node, false, Duration{0}, turn.now);
-    if (op.is_writing()) return parts_.writes.pass_by(turn, op, ask);
+    const bool was_silent = std::exchange(ask.is_silent, true);
+    if (!was_silent || op.stage() == Stage::reading) {
+        if (op.is_writing() && !ops_.seems_gone(turn, node)) return;
+        ops_.note_unanswered(turn, op, ask);
+        if (node != context_.catalogue.self()) members_.data_path(node, false, Duration{0}, turn.now);
+    }
     if (op.stage() == Stage::reading) return parts_.reads.pass_by(turn, op, ask);
     ask.is_covered = true;
-    parts_.forwarder.pass_by(turn, op);
+    op.is_writing() ? parts_.writes.pass_by(turn, op, ask) : parts_.forwarder.pass_by(turn, op);
 }
 
 void Supervisor::lost(const port::Turn& turn, NodeId peer, TableProtocol* protocol) {
