@@ -3,10 +3,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "availability_oracle.h"
 #include "kit/text.h"
 #include "merging.h"
+#include "read_audit.h"
 
 namespace ashlar::sim {
+
+void Town::observe_requests(const Network* network, AvailabilityCounts& counts) {
+    const ObservedWorld world{agenda, network, machines, complain};
+    observers.push_back(make_availability_oracle(world, counts));
+    observers.push_back(make_read_audit(world));
+    for (Machine* machine : machines)
+        for (const auto& observer : observers) machine->observe(*observer);
+}
 
 bool Town::anybody_up() const {
     return std::any_of(machines.begin(), machines.end(), [](const Machine* machine) { return machine->up(); });
@@ -94,6 +104,7 @@ std::vector<Bytes> Town::open_merged(const std::string& place, const std::vector
 }
 
 void Town::show(const std::string& place, std::vector<Bytes> values, Instant invoked, const Reach& owners) {
+    if (place.ends_with(tally_key)) return;
     Instant now = agenda.now();
     std::string numbers;
     std::uint64_t count = 0;
@@ -109,6 +120,10 @@ void Town::show(const std::string& place, std::vector<Bytes> values, Instant inv
 Reach Client::owners_read(const Spot& spot, const Consistency& consistency, bool strict) const {
     return town_.owners_in(spot.terms.owners, consistency.level == Level::table_default ? spot.terms.read : consistency,
                            strict, town_.storm == nullptr ? 0 : town_.storm->site_of(home_));
+}
+
+Reach Client::owners_answered(const Spot& spot, const Consistency& consistency, const OwnedAnswer::One& item) const {
+    return item.achieved.degraded ? Reach::any_of(0, spot.terms.owners) : owners_read(spot, consistency, true);
 }
 
 Reach Client::owners_written(const Spot& spot, const Consistency& consistency, bool strict) const {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "availability_counts.h"
 #include "machine.h"
 #include "model.h"
 #include "table_watch.h"
@@ -29,7 +30,10 @@ struct Town {
     std::uint64_t acted = 0;
     std::optional<std::size_t> behind = {};  ///< the machine that hears late of a new epoch
     std::vector<SteadyTable> tables = {};    ///< beside `default`
+    std::vector<std::unique_ptr<RequestObserver>> observers = {};
 
+    /// Starts the availability oracle and the audit of reads. `network` is null for a single node.
+    void observe_requests(const Network* network, AvailabilityCounts& counts);
     bool anybody_up() const;
     /// Whether a write with a request id leaves a record, whichever node makes it now.
     bool all_record() const;
@@ -103,6 +107,8 @@ private:
     Machine& pick_machine(const Spot& spot, const OwnedOrder& order, std::uint32_t turn = 0);
     void pick_level(const Spot& spot, OwnedOrder& order);
     Reach owners_read(const Spot& spot, const Consistency& consistency, bool strict) const;
+    /// The replicas that have surely answered a read of one key, which depends on whether it was degraded.
+    Reach owners_answered(const Spot& spot, const Consistency& consistency, const OwnedAnswer::One& item) const;
     Reach owners_written(const Spot& spot, const Consistency& consistency, bool strict) const;
     Sync pick_sync();
     Duration pick_timeout();

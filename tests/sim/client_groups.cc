@@ -78,7 +78,7 @@ void Client::touch() {
     order.sync = Sync::always;
     pick_level(spot, order);
     const std::string place = spot.prefix + order.item.key;
-    const Reach read = owners_read(spot, order.consistency, order.strict);
+    const Consistency level = order.consistency;
     const Reach written = owners_written(spot, Consistency{}, order.strict);
     // Tell the checker that a touch extends no TTL while any member uses a node protocol older than version 11.
     const bool may_lengthen =
@@ -90,7 +90,7 @@ void Client::touch() {
         const Instant now = town_.agenda.now();
         if (may_lengthen) town_.model.end_touch(place, town_.dated_high(invoked, now) + most);
         if (answer.kind != OwnedAnswer::Kind::reply || !still_there(spot)) return;
-        town_.show(place, answer.item.values, invoked, read);
+        town_.show(place, answer.item.values, invoked, owners_answered(spot, level, answer.item));
         note_read(spot, place, answer.item);
         // If no replica has synced the touch, the client has no guarantee that the TTL was extended.
         if (answer.item.achieved.synced == 0) return;

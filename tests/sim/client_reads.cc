@@ -11,14 +11,14 @@ void Client::read(port::Call call) {
     order.call = call;
     order.item.key = key;
     pick_level(spot, order);
-    Reach owners = owners_read(spot, order.consistency, order.strict);
+    const Consistency level = order.consistency;
     send(spot, std::move(order),
-         [this, spot, key, call, owners, invoked = town_.agenda.now()](const OwnedAnswer& answer) {
+         [this, spot, key, call, level, invoked = town_.agenda.now()](const OwnedAnswer& answer) {
              rest();
              if (answer.kind != OwnedAnswer::Kind::reply || !still_there(spot)) return;
              std::string place = spot.prefix + key;
              if (call == port::Call::exists && answer.found) return;
-             town_.show(place, answer.item.values, invoked, owners);
+             town_.show(place, answer.item.values, invoked, owners_answered(spot, level, answer.item));
              if (call != port::Call::exists) note_read(spot, place, answer.item);
          });
 }
@@ -31,13 +31,14 @@ void Client::multi_get() {
         order.items.push_back(OwnedItem{pick_key(), {}, {}, false, false, false, {}});
     std::size_t asked = order.items.size();
     pick_level(spot, order);
-    Reach owners = owners_read(spot, order.consistency, order.strict);
-    send(spot, std::move(order), [this, spot, asked, owners, invoked = town_.agenda.now()](const OwnedAnswer& answer) {
+    const Consistency level = order.consistency;
+    send(spot, std::move(order), [this, spot, asked, level, invoked = town_.agenda.now()](const OwnedAnswer& answer) {
         rest();
         if (answer.kind != OwnedAnswer::Kind::reply || !still_there(spot)) return;
         if (answer.items.size() != asked) town_.complain("a multi_get was not answered item by item");
         for (const OwnedAnswer::One& item : answer.items) {
-            if (!item.error) town_.show(spot.prefix + item.key, item.values, invoked, owners);
+            if (item.error) continue;
+            town_.show(spot.prefix + item.key, item.values, invoked, owners_answered(spot, level, item));
         }
     });
 }

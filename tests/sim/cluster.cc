@@ -31,6 +31,7 @@ Cluster::Cluster(const Plan& plan)
     }
     town_ = std::make_unique<Town>(Town{agenda_, trace_, swarm_, machines, *model_, walls, watch_,
                                         [this](const std::string& what) { complain(what); }, &storm_, false, 0});
+    town_->observe_requests(network_.get(), verdict_.availability);
     for (std::uint32_t i = 0; i < swarm_.clients; ++i)
         clients_.push_back(std::make_unique<Client>(*town_, random_.next()));
     if (plan_.serial)
@@ -217,6 +218,15 @@ void Cluster::complain(const std::string& what) {
     if (!verdict_.complaint) verdict_.complaint = what;
 }
 
+void Cluster::increment_tally() {
+    OwnedOrder order;
+    order.call = port::Call::put;
+    order.consistency.level = random_.one_in(2) ? Level::one : Level::table_default;
+    order.item.key = tally_key;
+    order.item.value = increment_operation();
+    any_post().machine->send(std::move(order), [](const OwnedAnswer&) {});
+}
+
 Verdict Cluster::run() {
     for (std::uint32_t i = 0; i < storm_.nodes; ++i) posts_[i]->machine->start();
     if (!scaling_) add_newcomers();
@@ -247,6 +257,9 @@ Verdict Cluster::run() {
         schedule(milliseconds(40), &Cluster::use_rights);
     }
     if (plan_.machines && std::ranges::count(plan_.without, "crash") == 0) schedule(seconds(15), &Cluster::crash_machine);
+    // The checks of these three modes account for every key of the default table.
+    if (swarm_.merge != 0 && !plan_.feed && !plan_.quotas && !plan_.groups)
+        schedule(milliseconds(300), &Cluster::increment_tally);
     make_crowd();
     if (serial_) make_serial_table();
     if (feed_) start_feed();

@@ -64,6 +64,8 @@ private:
     void build();
     Seat seat_of(std::uint32_t place, const std::vector<Member>& founders, std::uint64_t seed) const;
     void complain(const std::string& what);
+    /// Increments a plain CRDT counter, so that read_audit.h has sums to check.
+    void increment_tally();
 
     // cluster_faults.cc, each scheduling its next.
     void schedule(Duration every, Fault act);

@@ -1,6 +1,7 @@
 #include "machine.h"
 
 #include <cstdlib>
+#include <utility>
 
 #include "kit/text.h"
 
@@ -28,12 +29,14 @@ std::optional<Code> Machine::judge(const Call& call) {
     if (call.syncs()) {
         if (random_.below(1'000'000) >= swarm_.sync_failure) return std::nullopt;
         trace_.note(agenda_.now(), seat_.name, " sync fails: ", call.path);
+        disk_failed_at_ = agenda_.now();
         harm(call);
         return Code::io;
     }
     std::uint64_t rate = call.changes() ? swarm_.write_failure : call.kind == CallKind::read ? swarm_.read_failure : 0;
     if (random_.below(1'000'000) >= rate) return std::nullopt;
     trace_.note(agenda_.now(), name_of(call.kind), " fails: ", call.path);
+    disk_failed_at_ = agenda_.now();
     // A table file that could not be written is written anew: nothing relied on it. So is what was not read.
     bool of_table = call.path.find("/table-") != std::string::npos;
     if (call.changes() && !of_table) harm(call);
@@ -233,6 +236,7 @@ void Machine::jump_clock(Duration by) {
 
 void Machine::fill_disk(bool full) {
     full_ = full;
+    disk_freed_at_ = agenda_.now();
     trace_.note(agenda_.now(), full ? "disk fills up" : "disk has room again");
     disk_->set_capacity(full ? std::optional<std::uint64_t>(disk_->used() + random_.below(200'000)) : std::nullopt);
 }
@@ -245,7 +249,7 @@ void Machine::exhaust_disk() {
 
 void Machine::heal() {
     healed_ = true;
-    full_ = false;
+    if (std::exchange(full_, false)) disk_freed_at_ = agenda_.now();
     disk_->cut_power_at(0);
     disk_->set_capacity(std::nullopt);
 }

@@ -28,6 +28,7 @@
 #include "node/node.h"
 #include "plain_host.h"
 #include "rack.h"
+#include "request_observer.h"
 #include "sub_disk.h"
 #include "survey_audit.h"
 #include "swarm.h"
@@ -104,6 +105,7 @@ struct OwnedAnswer {
     bool found = false;
     bool stored = false;
     wire::IncrementResult increment;
+    std::optional<std::int64_t> sum;  ///< The value of a CRDT counter that a put has incremented.
     WallTime written{0};  ///< of what was stored, or of the first value that is shown
     Bytes page;
     bool has_page = false;
@@ -278,6 +280,21 @@ public:
     const std::string& datacentre() const { return seat_.datacentre; }
     const std::string& name() const { return seat_.name; }
 
+    // machine_availability.cc
+    /// Shows the observer all further requests and peer messages. It must outlive the run.
+    void observe(RequestObserver& observer) { observers_.push_back(&observer); }
+    /// Since when the node has been running without a pause and with a usable disk, or port::never if it is not.
+    Instant sound_since() const;
+    /// When a call of its disk last failed.
+    Instant disk_failed_at() const { return disk_failed_at_; }
+    /// The tables that the node serves. It must be up.
+    tables::Catalogue& catalogue() const { return node_->metadata().catalogue; }
+    /// Whether the node is up, and is a replica with complete data for the key.
+    bool is_complete_replica(const std::string& table, View key) const;
+    /// Returns the values that the node stores for a key. No failure is injected into this read.
+    std::vector<Bytes> stored_values(const std::string& table, View key);
+    const Swarm& swarm() const { return swarm_; }
+
 private:
     struct Waiting {
         port::WorkId id;
@@ -363,6 +380,10 @@ private:
     bool bends_feed_read(const port::Peer& to, const wire::Message& message);
     void bend_recording(const Write& write);
     bool is_joint(Token token) const;
+    // machine_availability.cc: the observers of requests, and planted bugs of availability
+    void show_observers(const OwnedOrder& order, Answered& answered);
+    /// Returns true if it has sent other calls in the place of this one.
+    bool bend_availability(const OwnedOrder& order, Answered& answered);
     // machine_peers.cc
     void say_what_was_gathered();
     void forget_early(const port::Peer& to, const wire::Message& message);
@@ -476,6 +497,10 @@ private:
         Bytes seal;
         ledger::State sealed_by;
     } bent_feed_;
+    std::vector<RequestObserver*> observers_;
+    Instant started_at_{0};
+    Instant disk_freed_at_{0};  ///< When the disk last ceased to be full.
+    Instant disk_failed_at_{-1};
     TreeAudit audit_;
     SurveyAudit survey_audit_;
     bool is_auditing_ = false;  ///< the reads of the audit do not fail

@@ -38,6 +38,8 @@ constexpr Duration admin_max = seconds(10);
 }  // namespace
 
 void Machine::send(OwnedOrder owned, Answered answered) {
+    show_observers(owned, answered);
+    if (bend_availability(owned, answered)) return;
     bend_groups(owned, answered);
     if (!bend_feed_call(owned, answered)) deliver(std::move(owned), std::move(answered));
 }
@@ -161,6 +163,7 @@ void Machine::reply(port::Ticket ticket, const port::Reply& reply) {
     out.found = reply.found;
     out.stored = reply.stored;
     out.increment = reply.increment;
+    out.sum = reply.sum;
     out.written = reply.item.values.empty() ? reply.written : reply.item.values.front().wall;
     out.page = Bytes(reply.page);
     out.has_page = reply.has_page;

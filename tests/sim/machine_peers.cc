@@ -120,6 +120,8 @@ bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Mess
     audit_said(to.node, message);
     if (is_feed_message(message)) ++feed_messages_;
     if (const auto problem = survey_audit_.said(self_.node, to.node, message)) reports_.complain(*problem);
+    if (channel == port::Channel::link)
+        for (RequestObserver* observer : observers_) observer->sent(*this, to.node, message);
     std::string address(to.address);
     // A link carries both directions: an answer needs no address.
     if (address.empty() && channel == port::Channel::link) address = seat_.network->caller(place_, to.node);
@@ -200,6 +202,8 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
         bend_waits(reader->sender().node, message);
         if (bend_serial(reader->sender().node, message)) continue;
         audit_heard(reader->sender().node, message);
+        if (channel == port::Channel::link)
+            for (RequestObserver* observer : observers_) observer->received(*this, reader->sender().node, message);
         step(port::Heard{reader->sender(), channel, &message});
     }
     if (reader->bad()) reports_.complain("a frame whose checksum holds was not understood");

@@ -146,6 +146,7 @@ void Machine::drop_early() {
 void Machine::bend(port::Request& order) {
     skips_read_ = recipe_.sabotage == Sabotage::overwrite_unread && order.item.overwrite;
     bend_request_id(order.request, order.repeated);
+    order.avoids_degraded = recipe_.sabotage == Sabotage::ignore_empty_fallback;
     if (recipe_.sabotage == Sabotage::touch_needs_own_disk && !writable()) order.item.touch = Duration{0};
     if (recipe_.sabotage != Sabotage::keep_old_rights || order.user == nullptr) return;
     const port::Table* table = access::table_named(agreed(), order.table);

@@ -150,10 +150,25 @@ void print(const Sums& sums, long long took_ms) {
             "later snapshots; watchers: %llu reads\n",
             number(feed.pages), number(feed.changes), number(feed.duplicates), number(feed.first_snapshots),
             number(feed.later_snapshots), number(feed.watch_reads));
+    const ashlar::sim::AvailabilityCounts& oracle = sums.availability;
+    std::printf(
+        "availability: %llu requests judged, %llu of them during faults, %llu with a replica unreachable; %llu failed "
+        "because the rule was not met; exempt: %llu with a short deadline, %llu with a coordinator that was cut off, "
+        "%llu that need replicas\n",
+        number(oracle.judged), number(oracle.during_faults), number(oracle.without_replica),
+        number(oracle.rule_not_met), number(oracle.short_deadline), number(oracle.coordinator_cut_off),
+        number(oracle.needs_replicas));
     if (sums.failed.empty()) return;
     std::printf("failed:");
     for (std::uint64_t seed : sums.failed) std::printf(" %llu", number(seed));
     std::printf("\n");
+}
+
+/// Whether a run is so long, and has so many faults, that the oracle must have judged a request during one of them.
+bool must_judge_during_faults(const Plan& plan, const Sums& sums) {
+    constexpr std::uint64_t seeds_least = 20;
+    const bool has_faults = sums.frames + sums.crashes != 0 && plan.without.empty();
+    return has_faults && sums.ran >= seeds_least && plan.length >= Plan{}.length;
 }
 
 Verdict run_one(const Plan& plan, bool twice) {
@@ -203,5 +218,7 @@ int main(int count, char** words) {
     if (sums.acked == 0 && sums.failed.empty())
         return std::puts("no write was acknowledged, so nothing was tested: does the plugin refuse text as a value?"),
                1;
+    if (sums.availability.during_faults == 0 && sums.failed.empty() && must_judge_during_faults(asked.batch.plan, sums))
+        return std::puts("no request was judged during a fault, so availability was not tested"), 1;
     return sums.failed.empty() ? 0 : 1;
 }

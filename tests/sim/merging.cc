@@ -38,6 +38,16 @@ void put_step(kit::Writer& out, View field, std::uint8_t verb) {
 
 }  // namespace
 
+Bytes increment_operation() {
+    Bytes bytes(mark);
+    kit::Writer out(bytes);
+    out.varint(1);
+    out.varint(0);  // The path is empty.
+    out.u8(increment);
+    out.varint(one);
+    return bytes;
+}
+
 Bytes merging_operation(View element) {
     Bytes bytes(mark);
     kit::Writer out(bytes);

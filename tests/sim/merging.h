@@ -25,4 +25,9 @@ struct Merged {
 /// Nothing for a text that is no such map.
 std::optional<Merged> read_merged(View text);
 
+/// The key of a plain counter. The model ignores it, because its value does not name the writes that produced it.
+inline constexpr View tally_key = "tally";
+/// Returns the operation that adds 1 to a plain counter.
+Bytes increment_operation();
+
 }  // namespace ashlar::sim

@@ -67,8 +67,21 @@ std::uint8_t Network::common_protocol(std::size_t from, View to) const {
 bool Network::has_room(std::size_t from, View to) {
     std::size_t place = place_of(to);
     if (place >= sockets_.size() || place == from) return false;
-    if (!healed_ && random_.below(1'000'000) < storm_.refused_send) return false;
-    return way(from, place).under_way < under_way_max;
+    Way& there = way(from, place);
+    const bool refuses = !healed_ && random_.below(1'000'000) < storm_.refused_send;
+    if (!refuses && there.under_way < under_way_max) return true;
+    there.failed_at = agenda_.now();
+    return false;
+}
+
+Instant Network::open_since(std::size_t from, std::size_t to) const {
+    const Way& there = ways_[from * sockets_.size() + to];
+    return there.cut || there.deaf || there.slow_by.us != 0 ? port::never : there.impaired_at;
+}
+
+Instant Network::link_failed_at(std::size_t from, std::size_t to) const {
+    const Way& there = ways_[from * sockets_.size() + to];
+    return there.broken ? agenda_.now() : there.failed_at;
 }
 
 void Network::send(std::size_t from, View to, port::Channel channel, Bytes frame) {
@@ -86,6 +99,7 @@ void Network::send_link(std::size_t from, std::size_t to, Bytes frame) {
     if (there.cut) return lose(from, to, silence());
     bool damaged = !healed_ && random_.below(1'000'000) < storm_.damage;
     if (damaged) damage(frame);
+    if (damaged) there.failed_at = agenda_.now();
     Instant arrival = agenda_.now() + delay(storm_.link_delay_max) + there.slow_by;
     arrival = std::max(arrival, there.last_arrival);
     there.last_arrival = arrival;
@@ -152,6 +166,7 @@ void Network::lose(std::size_t from, std::size_t to, Duration silence) {
         // A machine that went down meanwhile has no link any more, nor has its next life.
         if (ended.connection != connection) return;
         ended.broken = false;
+        ended.failed_at = agenda_.now();
         ++ended.connection;
         ended.under_way = 0;
         ended.last_arrival = agenda_.now();
@@ -164,6 +179,7 @@ void Network::cut(std::size_t from, std::size_t to, bool cut) {
     Way& there = way(from, to);
     if (there.cut == cut) return;
     there.cut = cut;
+    there.impaired_at = agenda_.now();
     trace_.note(agenda_.now(), cut ? "cut " : "healed ", from, " to ", to);
     if (!cut) return;
     // A connection needs both directions: each end finds out by silence.
@@ -176,12 +192,16 @@ void Network::cut(std::size_t from, std::size_t to, bool cut) {
 
 void Network::slow(std::size_t from, std::size_t to, Duration by) {
     way(from, to).slow_by = by;
+    way(from, to).impaired_at = agenda_.now();
     trace_.note(agenda_.now(), "slow ", from, " to ", to, " by ", by.us, " us");
 }
 
 void Network::deafen(std::size_t place, bool deaf) {
     trace_.note(agenda_.now(), place, deaf ? " is deaf" : " hears again");
-    for (std::size_t from = 0; from < sockets_.size(); ++from) way(from, place).deaf = deaf;
+    for (std::size_t from = 0; from < sockets_.size(); ++from) {
+        way(from, place).deaf = deaf;
+        way(from, place).impaired_at = agenda_.now();
+    }
 }
 
 void Network::went_down(std::size_t place) {
@@ -200,6 +220,7 @@ void Network::heal() {
     healed_ = true;
     for (std::size_t from = 0; from < sockets_.size(); ++from) {
         for (std::size_t to = 0; to < sockets_.size(); ++to) {
+            if (open_since(from, to) == port::never) way(from, to).impaired_at = agenda_.now();
             cut(from, to, false);
             way(from, to).slow_by = Duration{0};
             way(from, to).deaf = false;

@@ -15,6 +15,7 @@
 #include "agenda.h"
 #include "gossip_audit.h"
 #include "port/event.h"
+#include "port/turn.h"
 #include "storm.h"
 #include "trace.h"
 
@@ -71,6 +72,10 @@ public:
     void heal();
     GossipAudit& gossip_audit() { return gossip_audit_; }
     std::uint64_t carried() const { return carried_; }
+    /// Since when this direction has been neither cut nor slow, or port::never if it is now.
+    Instant open_since(std::size_t from, std::size_t to) const;
+    /// When the link last refused or lost a message. That is now if it is still broken.
+    Instant link_failed_at(std::size_t from, std::size_t to) const;
 
 private:
     /// One direction between two machines.
@@ -78,6 +83,8 @@ private:
         bool cut = false;
         bool deaf = false;  ///< only the background is cut
         Duration slow_by{0};
+        Instant impaired_at{0};  ///< when one of the above last changed
+        Instant failed_at{-1};   ///< when the link last refused or lost a message
         // Of the link.
         bool broken = false;  ///< what is said now vanishes, until whoever says it has heard so
         std::uint64_t connection = 0;

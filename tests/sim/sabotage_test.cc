@@ -113,6 +113,18 @@ constexpr Planted in_clusters[] = {
 };
 INSTANTIATE_TEST_SUITE_P(Cluster, PlantedBug, testing::ValuesIn(in_clusters), name_of_row);
 
+// The oracle counts only nodes that have been undisturbed for a while, so these seeds have few faults besides crashes.
+constexpr const char* failing =
+    "--nodes 5 --seconds 40 --with crash --without tables --without ring --without partition --without pause "
+    "--without slow --without full --without rot --without stop";
+constexpr Planted against_availability[] = {
+    BUG(ignore_empty_fallback, failing, "refused: "),
+    BUG(overwrite_needs_read, failing, "refused: "),
+    BUG(deny_unknown_key, failing, "unfounded: "),
+    BUG(hide_degraded, failing, "unfounded: "),
+};
+INSTANTIATE_TEST_SUITE_P(Availability, PlantedBug, testing::ValuesIn(against_availability), name_of_row);
+
 constexpr Planted in_groups[] = {
     BUG(expired_beats_touch, groups),  BUG(touch_told_unstored, groups), BUG(touch_makes_version, groups),
     BUG(list_misses_first, groups),    BUG(list_includes_end, groups),   BUG(skip_slices, groups),

@@ -137,6 +137,11 @@ enum class Sabotage : std::uint8_t {
     // Of retries.
     take_retry_for_new = 190,  ///< a retry that a node does not recognise is applied as a new write
     forget_forwarded,          ///< a node does not say that it has forwarded a CRDT operation before
+    // Of availability and degraded reads.
+    ignore_empty_fallback = 200,  ///< a fallback node that lacks the key does not count for a read
+    overwrite_needs_read,         ///< an overwrite fails unless a strict read of its key succeeds
+    deny_unknown_key,             ///< a read that no replica has answered says that the key does not exist
+    hide_degraded,                ///< a degraded read is not marked
 };
 
 /// What keys look like: it matters where their order decides who owns them.

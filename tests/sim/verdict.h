@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "availability_counts.h"
 #include "feed_counts.h"
 #include "machine.h"
 
@@ -45,6 +46,7 @@ struct Verdict {
     std::uint64_t differing = 0;  ///< keys whose owners were not equal before anybody read them at the end
     Duration lasted;              ///< in virtual time, to the last look behind the faults
     FeedCounts feed;
+    AvailabilityCounts availability;
     std::string swarm;
 };
 

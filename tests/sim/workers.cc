@@ -25,6 +25,7 @@ struct Record {
     std::uint64_t orders = 0, acked = 0, checks = 0, crashes = 0, frames = 0, differing = 0, trace = 0;
     Duration lasted;
     FeedCounts feed;
+    AvailabilityCounts availability;
 };
 
 /// What the processes share. Lock-free, for a process may die anywhere.
@@ -138,7 +139,8 @@ private:
                                   verdict.differing,
                                   verdict.trace_hash,
                                   verdict.lasted,
-                                  verdict.feed};
+                                  verdict.feed,
+                                  verdict.availability};
         ++board_->done;
         if (verdict.complaint) ++board_->failed;
     }
@@ -212,6 +214,7 @@ private:
             out.traces = out.traces * 31 + record.trace;
             out.lasted = out.lasted + record.lasted;
             out.feed += record.feed;
+            out.availability += record.availability;
         }
         return out;
     }

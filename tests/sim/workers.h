@@ -29,6 +29,7 @@ struct Sums {
     std::uint64_t ran = 0, orders = 0, acked = 0, checks = 0, crashes = 0, frames = 0, differing = 0, traces = 0;
     Duration lasted;  ///< virtual time
     FeedCounts feed;
+    AvailabilityCounts availability;
     std::vector<std::uint64_t> failed;  ///< seeds
 };
 
