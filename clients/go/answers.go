@@ -38,6 +38,9 @@ type found struct {
 	lacksOwners           bool // whether fewer replicas responded than the consistency level required
 }
 
+// mayHaveMissedKey reports whether a degraded read has found nothing, which is no evidence that there is nothing to remove.
+func (f *found) mayHaveMissedKey() bool { return len(f.versions) == 0 && f.isDegraded() }
+
 // isDegraded reports whether fallback nodes made up the quorum of a read. Nodes before 1.0.0 do not send the flag.
 func (f *found) isDegraded() bool { return f.degraded || !f.hasDegraded && f.lacksOwners }
 

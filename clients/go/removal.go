@@ -102,7 +102,7 @@ func (r *removal) keys(ctx context.Context, keys []string) {
 		one, isRead := read[keys[at]]
 		if isAlone {
 			return r.table.removeNow(ctx, keys[at], true)
-		} else if !isRead {
+		} else if !isRead || one.mayHaveMissedKey() {
 			return r.removeUnread(ctx, keys[at])
 		} else if len(one.versions) == 0 {
 			return false, nil

@@ -16,7 +16,7 @@ func (t *Table[T]) removeNow(ctx context.Context, key string, skipsMissing bool)
 		return false, err
 	}
 	before, blind, err := t.before(l, key)
-	if blind {
+	if blind || err == nil && before.mayHaveMissedKey() {
 		return t.removeUnread(l, key)
 	}
 	exists := len(before.versions) > 0

@@ -277,6 +277,7 @@ FAULTS: dict[str, list[Patch]] = {
     "update-never-overwrites": [("_calls.py", "        entry = yield from self.read(key_bytes(key), limits)\n        value",
                                  "        entry = (yield from self.to_replace(key_bytes(key), limits)) or Entry(self, key_bytes(key), [], b\"\")\n        value")],
     "increment-without-a-sum-says-that-it-was-stored": [("_calls.py", "the increment was stored and must not be repeated", "the increment may or may not count")],
+    "remove-is-sent-after-a-degraded-read-finds-nothing": [("_calls.py", " or found.degraded and not found.exists", "")],
     "degraded-entry-says-so": [("_calls.py", "if flagged is not None or not achieved:", "if True:")],
     "hello-declines-the-newest-value": [("_rules.py", "OMIT_NEWEST_VALUE, True", "OMIT_NEWEST_VALUE, False")],
     "owners-only-is-sent-with-every-request-of-a-call": [("_values.py", 'level("one", owners_only)', 'level("one")')],

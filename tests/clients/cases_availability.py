@@ -218,6 +218,17 @@ def degraded_entry_says_so(t: Trial) -> None:
             expect(said == [degraded, degraded, False], f"with {fields}, `degraded` of a get and of a batch with a healthy key is {said}")
 
 
+@case()
+def remove_is_sent_after_a_degraded_read_finds_nothing(t: Trial) -> None:
+    """The read may have missed the value. The batch is long, because a library may read only its later keys together."""
+    keys = ["k%d" % number for number in range(12)]
+    fields: dict[str, Any] = {"degraded": True, "values": [], "context": b""}
+    t.nodes[0].does(get=[answer(**fields)], multi_get=[items_with({key.encode(): fields for key in keys})])
+    t.ask(**REMOVE)
+    t.ask("remove_many", keys=keys)
+    expect(len(t.calls("remove")) == 1 + len(keys) and all(map(overwrites, t.calls("remove"))), f"{len(t.calls('remove'))} removes were sent")
+
+
 @case(nodes=2)
 def hello_declines_the_newest_value(t: Trial) -> None:
     """A library reads `values`, so a copy in `value` would only double the size of each response."""

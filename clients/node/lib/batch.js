@@ -284,4 +284,4 @@ class Batches {
   }
 }
 
-module.exports = { Batches, GET, PUT, failure, summary }
+module.exports = { Batches, FOUND, GET, PUT, failure, summary }

@@ -1,8 +1,7 @@
 // Removes many keys. The API has no batch remove, so the keys are read in batches and the removes are sent concurrently.
 
-const api = require('./api.js')
-const { Batches, failure, summary } = require('./batch.js')
-const { Entry } = require('./entry.js')
+const { Batches, FOUND, failure, summary } = require('./batch.js')
+const { entryOf } = require('./entry.js')
 const { AshlarError, CODES, NotAuthorized, Rejected } = require('./errors.js')
 
 /** The first keys are removed one at a time, so that a missing permission or an outage fails one request instead of many. */
@@ -11,6 +10,7 @@ const CONCURRENT = 32
 const BATCH = 1000
 
 /** @typedef {import('./batch.js').Failed} Failed */
+/** @typedef {import('./entry.js').Entry} Entry */
 /** @typedef {import('./table.js').CallOptions} CallOptions */
 
 /**
@@ -75,8 +75,8 @@ class Removal {
   }
 
   /**
-   * Reads the keys in one batch. A key whose read failed is left out; it is removed without a context, and any error is reported
-   * then.
+   * Reads the keys in one batch. A key is left out if its read failed, or was degraded and found nothing. It is removed without a
+   * context, and any error is reported then.
    * @param {Buffer[]} keys
    */
   async #read(keys) {
@@ -87,8 +87,8 @@ class Removal {
       if (!(why instanceof AshlarError)) throw why
     })
     const unread = new Set(read ? read.failed.map(one => one.item.key) : keys)
-    return new Map(keys.flatMap((key, at) => !read || unread.has(key) ? []
-      : [[key, new Entry(kind, key, read.answers[at][api.MultiGetItem.values], read.answers[at][api.MultiGetItem.context])]]))
+    const entries = keys.flatMap((key, at) => !read || unread.has(key) ? [] : [{ key, entry: entryOf(kind, key, read.answers[at], FOUND) }])
+    return new Map(entries.filter(({ entry }) => entry.exists || !entry.degraded).map(({ key, entry }) => [key, entry]))
   }
 
   /** @param {Buffer} key @param {Entry | undefined} entry @param {boolean} [reads] whether the key has yet to be read */

@@ -411,6 +411,8 @@ class Requests {
   async remove(key, given, options, limit, skipsMissing = Boolean(given)) {
     const entry = given ?? await this.before(key, options, limit)
     if (!entry || entry.exists) return this.removeRead(key, entry, options, limit)
+    // A degraded read is no evidence that there is nothing to remove.
+    if (!given && entry.degraded) return this.removeRead(key, undefined, options, limit)
     // A node whose clock is fast reports a live value as expired, but the context of the read still covers that value.
     try {
       if (!skipsMissing && inside(entry).context?.length) await this.removeRead(key, entry, options, limit)
