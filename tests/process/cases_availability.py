@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import itertools
 import json
+import os
 import unittest
 
 from cases_libraries import programs
@@ -18,10 +19,19 @@ from trial import Program
 BUILD_TARGET = "daemons"
 CALLS = ("get", "get_many", "strict_get", "update", "put", "put_many", "remove", "increment")
 COUNTS = {"one": 1, "quorum": 2, "local_quorum": 2, "all": 3}
-EVERY_REPLICA = RequestOptions(Consistency(constants.LEVEL_ALL, owners_only=True))
 ADD_100, ADD_1 = (b"\xcdcrdt\x01\x01\x00\x01" + amount for amount in (b"\xc8\x01", b"\x02"))
 # A call that must succeed may take as long as a busy machine needs. One that may fail needs no patience.
-LONG_MS, SHORT_MS = PATIENCE_S * 1000, 1500
+LONG_MS, SHORT_MS = 20_000, 1500
+
+
+def store_on_every_replica(store, table, key, value):
+    """Retries with the same request ID, because the connections to a node that has just been restarted may not be open yet."""
+    options = RequestOptions(Consistency(constants.LEVEL_ALL, owners_only=True), request_id=os.urandom(16))
+
+    def attempt():
+        with contextlib.suppress(StoreError):
+            return store.put(PutRequest(table, key.encode(), value, options=options))
+    wait_until("a write to all replicas", attempt)
 
 
 def read_result(value, degraded):
@@ -76,7 +86,7 @@ class Http:
     calls = CALLS[:-1]
 
     def __init__(self, cluster, node, token):
-        self.port, self.token = int(cluster.layout["nodes"][node]["api"].rsplit(":", 1)[1]), token
+        self.port, self.token = cluster.daemons[node].api_port, token
 
     def call(self, call, table, key, timeout_ms, **more):
         path, body = {"get_many": ("get_many", {"keys": [key]}), "put_many": ("put_many", {"items": [{"key": key, "value": "new"}]}),
@@ -137,13 +147,14 @@ class Library:
 
 class Matrix(unittest.TestCase):
     long = True
-    nodes, dcs, settings = 0, 1, {}
+    nodes, dcs = 0, 1
     numbers = itertools.count()
 
     @classmethod
     def setUpClass(cls):
         cls.workspace = cls.enterClassContext(Workspace())
-        cls.cluster = Cluster(cls.workspace, cls.nodes, dcs=cls.dcs, partitioner__equal_partitions__partitions="64", **QUICK, **cls.settings).start()
+        cls.cluster = Cluster(cls.workspace, cls.nodes, dcs=cls.dcs, partitioner__equal_partitions__partitions="64", listen__api="127.0.0.1:0",
+                              **QUICK).start()
         cls.token = Cli(cls.cluster.daemons[0])("token", "create", "matrix").stdout.decode().strip()
         cls.tables = set()
 
@@ -180,9 +191,9 @@ class Matrix(unittest.TestCase):
         allowed = {call: allowed_results(call, len(up), 3 - lost, COUNTS[read], COUNTS[write]) for call in CALLS}
         cells = {name: [(call, crdt if call == "increment" else plain, next(keys), SHORT_MS if "fails" in allowed[call] else LONG_MS)
                         for call in getattr(client, "calls", CALLS)] for name, client in clients.items()}
-        with self.cluster.store(0) as store:
+        with self.cluster.store(replicas[0]) as store:
             for call, table, key, _ in itertools.chain(*cells.values()):
-                store.put(PutRequest(table, key.encode(), ADD_100 if call == "increment" else b"old", options=EVERY_REPLICA))
+                store_on_every_replica(store, table, key, ADD_100 if call == "increment" else b"old")
         for number in (*failing, *remote):
             getattr(self.cluster, how)(number)
 
@@ -256,7 +267,8 @@ class Commands(Matrix):
         self.replicas, keys = self.key_group(self.name)
         self.key = next(keys)
         self.cli = Cli(self.cluster.daemons[next(number for number in range(self.nodes) if number not in self.replicas)])
-        self.assertEqual(self.cli("put", self.key, "old", "-t", self.name, "--level", "all", "--owners-only").returncode, 0)
+        with self.cluster.store(self.replicas[0]) as store:
+            store_on_every_replica(store, self.name, self.key, b"old")
 
     def test_json_output_marks_a_degraded_read(self):
         self.assertIs(self.cli.json("get", self.key, "-t", self.name, "--owners-only")[1]["degraded"], False)
