@@ -10,6 +10,7 @@
 #include "kit/text.h"
 #include "machine.h"
 #include "request/versions/client_context.h"
+#include "tables/epoch_fence.h"
 
 namespace ashlar::sim {
 namespace {
@@ -35,7 +36,6 @@ public:
 
     Answered requested(Machine& asked, const OwnedOrder& order) override {
         if (port::may_wait(order.call) || !asked.up()) return nullptr;
-        for (const Machine* machine : world_.machines) note_if_stalled(*machine);
         Request request{&asked, order.table, order.call, order.timeout, world_.agenda.now()};
         request.level = order.consistency;
         request.is_strict = order.strict;
@@ -62,8 +62,12 @@ public:
     }
 
     void sent(Machine& from, NodeId to, const wire::Message& message) override {
-        if (const wire::Fault* fault = fault_in(message); fault && static_cast<Code>(fault->code) == Code::overloaded)
-            overloaded_at_[from.place()] = world_.agenda.now();
+        if (const wire::Fault* fault = fault_in(message)) {
+            if (static_cast<Code>(fault->code) == Code::overloaded) overloaded_at_[from.place()] = world_.agenda.now();
+            const Machine* other = tables::EpochFence::held(*fault) ? machine_of(to) : nullptr;
+            if (other != nullptr && other->up() && other->agreed().epoch() != from.agreed().epoch())
+                asked_to_wait_at_[&from] = world_.agenda.now();
+        }
         const auto* offer = std::get_if<wire::ForwardRequest>(&message);
         const auto* start = std::get_if<wire::ForwardStart>(&message);
         const auto* call = wire::get_if<serial::SerialRequest>(message);
@@ -71,12 +75,7 @@ public:
         for (Request& request : open_) {
             if (request.asked != &from) continue;
             for (Item& item : request.items) {
-                if (offer != nullptr && offer->key.key == View(item.key)) {
-                    item.offers.insert(offer->ref.value);
-                    // A replica passes a write on only if its own engine has rejected it.
-                    if (from.is_complete_replica(request.table, item.key))
-                        overloaded_at_[from.place()] = world_.agenda.now();
-                }
+                if (offer != nullptr && offer->key.key == View(item.key)) item.offers.insert(offer->ref.value);
                 if (start != nullptr && item.offers.contains(start->ref.value)) item.coordinators.insert(to);
                 if (call != nullptr && call->key.key == View(item.key)) item.leaders.insert(to);
             }
@@ -133,11 +132,6 @@ private:
     Machine* machine_of(NodeId node) const {
         const auto found = std::ranges::find(world_.machines, node, &Machine::node_id);
         return found == world_.machines.end() ? nullptr : *found;
-    }
-
-    /// An engine that rejects writes until its compaction has caught up is overloaded.
-    void note_if_stalled(const Machine& machine) {
-        if (machine.up() && !machine.writable()) overloaded_at_[machine.place()] = world_.agenda.now();
     }
 
     Survey survey(const Request& request, const Item& item) const {
@@ -343,6 +337,10 @@ private:
             return &counts_.short_deadline;
         if (!holds(has_needed_replicas, request, item, at_end, request.asked) || doubts_context(*request.asked, item))
             return &counts_.needs_replicas;
+        // A node that gossip does not reach may still respond on its peer link, and ask for time to catch up.
+        for (const auto& [machine, when] : asked_to_wait_at_)
+            if (request.began <= when && !is_reachable(*request.asked, machine, request.began))
+                return &counts_.coordinator_cut_off;
         // An unreachable leader is no excuse, because it is replaced. One that keeps responding is waited for.
         for (const NodeId node : item.leaders) {
             const Machine* leader = machine_of(node);
@@ -383,7 +381,9 @@ private:
 
     ObservedWorld world_;
     AvailabilityCounts& counts_;
-    std::vector<Instant> overloaded_at_;  ///< When each machine was last found to be overloaded.
+    std::vector<Instant> overloaded_at_;  ///< When each machine last told another that it is overloaded.
+    /// When each machine last rejected a message because the sender had another epoch.
+    std::map<const Machine*, Instant> asked_to_wait_at_;
     std::list<Request> open_;
 };
 

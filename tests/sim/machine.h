@@ -285,7 +285,7 @@ public:
     void observe(RequestObserver& observer) { observers_.push_back(&observer); }
     /// Since when the node has been running without a pause and with a usable disk, or port::never if it is not.
     Instant sound_since() const;
-    /// When a call of its disk last failed.
+    /// When a call of its disk last failed, or its engine last rejected a write.
     Instant disk_failed_at() const { return disk_failed_at_; }
     /// The tables that the node serves. It must be up.
     tables::Catalogue& catalogue() const { return node_->metadata().catalogue; }

@@ -153,7 +153,8 @@ void print(const Sums& sums, long long took_ms) {
     const ashlar::sim::AvailabilityCounts& oracle = sums.availability;
     std::printf(
         "availability: %llu requests judged, %llu of them during faults, %llu with a replica unreachable; %llu failed "
-        "because the rule was not met; exempt: %llu with a short deadline, %llu with a coordinator that was cut off, "
+        "because the rule was not met; exempt: %llu with a short deadline, %llu that waited for a node that was cut "
+        "off, "
         "%llu that need replicas\n",
         number(oracle.judged), number(oracle.during_faults), number(oracle.without_replica),
         number(oracle.rule_not_met), number(oracle.short_deadline), number(oracle.coordinator_cut_off),

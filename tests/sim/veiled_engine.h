@@ -38,7 +38,7 @@ public:
         if (observer_) std::ranges::for_each(batch, observer_);
         if (is_dirty_mark(batch.front().key)) {
             if (sabotage_ == Sabotage::drop_dirty_marks) return engine_.applied();
-            return engine_.apply(batch);
+            return report(engine_.apply(batch));
         }
         if (sabotage_ == Sabotage::drop_tombstones && only_tombstones(batch.front().entry)) return applied_;
         if (sabotage_ == Sabotage::skip_expiry && only_expires(batch.front())) return applied_;
@@ -60,16 +60,12 @@ public:
             batch = plain;
         }
         for (const Write& write : batch) watch_write(node_, write);
-        auto applied = engine_.apply(batch);
-        if (applied) applied_ = *applied;
-        return applied;
+        return note(engine_.apply(batch));
     }
     Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override {
         if (sabotage_ != Sabotage::none) return apply(std::span<const Write>(&write, 1));
         watch_write(node_, write);
-        auto applied = engine_.apply_update(write, seen);
-        if (applied) applied_ = *applied;
-        return applied;
+        return note(engine_.apply_update(write, seen));
     }
     std::unique_ptr<Work> sync(SyncDepth depth) noexcept override {
         if (!skips_syncs()) return engine_.sync(depth);
@@ -119,8 +115,19 @@ public:
     TableId table_of(const BadBlock& bad) const noexcept override { return engine_.table_of(bad); }
     /// Grows with every write and retirement. Not every engine counts the latter as applied.
     std::uint64_t changes() const { return engine_.applied() + retirements_; }
+    /// Calls `rejected` whenever the engine rejects a write, as it does until its flushes and compactions catch up.
+    void on_rejection(std::function<void()> rejected) { rejected_ = std::move(rejected); }
 
 private:
+    Result<Sequence> note(Result<Sequence> applied) {
+        if (applied) applied_ = *applied;
+        return report(std::move(applied));
+    }
+    Result<Sequence> report(Result<Sequence> applied) const {
+        if (!applied && rejected_) rejected_();
+        return applied;
+    }
+
     static bool is_dirty_mark(const EntryKey& key) {
         return key.table == tables::hint_table && key.token == tables::dirty_mark_token;
     }
@@ -169,6 +176,7 @@ private:
     Sabotage sabotage_;
     std::function<bool()> moves_;
     std::function<void(const Write&)> observer_;
+    std::function<void()> rejected_;
     Sequence pretended_ = 0;
 };
 
