@@ -40,6 +40,7 @@ public:
         request.level = order.consistency;
         request.is_strict = order.strict;
         request.is_retry = order.repeated;
+        request.epoch = asked.agreed().epoch();
         request.is_behind_scan =
             order.call == port::Call::scan && std::ranges::any_of(open_, [&](const Request& other) {
                 return other.asked == &asked && other.call == port::Call::scan;
@@ -114,6 +115,7 @@ private:
         port::Call call = port::Call::get;
         Duration timeout;
         Instant began;
+        Epoch epoch = {};  ///< The epoch of the client's node when the request began.
         Consistency level = {};
         bool is_strict = false;
         bool is_retry = false;
@@ -191,19 +193,21 @@ private:
         return out;
     }
 
-    /// Finds out whether a fallback node knows the key, unless a replica does. A read asks only the first few fallback
-    /// nodes and merges what they hold, so the first must have a value, which no other one has removed or replaced.
+    /// Finds out whether the fallback nodes know the key, unless a replica does. A read asks only as many of them as
+    /// there are replicas, and one may hold a removal. So every running node that it might ask must have a value.
     void look_at_fallback_nodes(const Request& request, const Item& item, Placed& placed) const {
-        const auto is_within_reach = [&](const Placed::Node& node) {
-            return is_reachable(*request.asked, node.machine, request.began);
-        };
-        for (const Placed::Node& node : placed.nodes)
-            if (node.facts.is_complete && is_within_reach(node)) return;
-        const auto first = std::ranges::find_if(placed.nodes, [&](const Placed::Node& node) {
-            return node.facts.replica_in == 0 && is_within_reach(node);
-        });
-        if (first == placed.nodes.end()) return;
-        first->facts.has_value = !first->machine->stored_values(request.table, item.key).empty();
+        std::vector<Placed::Node*> running;
+        for (Placed::Node& node : placed.nodes) {
+            if (node.machine == nullptr || !node.machine->up()) continue;
+            const bool is_within_reach = is_reachable(*request.asked, node.machine, request.began);
+            if (node.facts.is_complete && is_within_reach) return;
+            // The disk of a node that is not sound cannot be inspected without side effects.
+            if (!node.facts.is_complete && !is_within_reach) return;
+            if (is_within_reach) running.push_back(&node);
+        }
+        for (const Placed::Node* node : running)
+            if (node->machine->stored_values(request.table, item.key).empty()) return;
+        for (Placed::Node* node : running) node->facts.has_value = node->facts.replica_in == 0;
     }
 
     /// Whether both nodes and their connection have been sound from one detection period before `began` until now. A
@@ -298,7 +302,10 @@ private:
         if (request.is_behind_scan) return false;
         const Duration per_node = milliseconds(request.writes() && !is_serial ? 1000 : 500);
         const Duration lane_delay = request.asked->swarm().lane_delay_max;
-        return request.timeout.us >= seconds(1).us + 16 * lane_delay.us + unreachable * per_node.us;
+        // Each new epoch can make a request start over, and makes a serial table elect its leaders again.
+        const auto epochs = static_cast<std::int64_t>(request.asked->agreed().epoch().value - request.epoch.value);
+        return request.timeout.us >=
+               seconds(1).us + 16 * lane_delay.us + unreachable * per_node.us + epochs * milliseconds(500).us;
     }
 
     // The verdict.
