@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <span>
 #include <tuple>
 #include <utility>
 
+#include "ashlar/plugin.h"
 #include "features/serial/votes.h"
 #include "request/coordinator/quorum.h"
 
@@ -70,16 +72,30 @@ public:
     }
 
     /// Whether each of `tokens` can be written at the consistency level `level`.
-    bool writes(ring::Placement& placement, const std::vector<Token>& tokens, const Consistency& level, bool strict) {
+    /// With `needs_replica`, a fallback node cannot coordinate the write.
+    bool writes(ring::Placement& placement, const std::vector<Token>& tokens, const Consistency& level, bool strict,
+                bool needs_replica) {
         for (const Token token : tokens) {
             const auto needs = placement.write_needs(level, token);
             if (!needs) break;
+            if (!has_coordinator(placement.walk(token), needs_replica)) return false;
             if (!has_write_quorum(placement, *needs, token, strict)) return false;
         }
         return true;
     }
 
 private:
+    /// A replica with a full disk hands a write only to another replica, because reads would not find it elsewhere.
+    bool has_coordinator(const Walk& walk, bool needs_replica) const {
+        bool is_any_up = false;
+        for (const NodeId replica : std::span(walk.nodes).first(walk.owners)) {
+            if (health_.state(replica) == PeerState::down) continue;
+            if (health_.takes_writes(replica)) return true;
+            is_any_up = true;
+        }
+        return !is_any_up && !needs_replica;
+    }
+
     /// With `substitutes`, fallback nodes and replicas that are being rebuilt count too. They hold only some of the
     /// keys, so a complete replica must still be among the nodes that are asked (coordinator/degraded_read.h).
     bool has_read_quorum(ring::Placement& placement, const std::shared_ptr<const ring::Needs>& needs, Token token,
@@ -146,7 +162,7 @@ RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& 
         Service reads = Service::full;
         bool writes = true;
     };
-    std::map<std::tuple<const ring::Placement*, Level, std::uint32_t, bool>, Served> known;
+    std::map<std::tuple<const ring::Placement*, Level, std::uint32_t, bool, bool>, Served> known;
     std::map<const ring::Placement*, std::vector<Token>> tokens;
     for (const port::Table& table : catalogue.tables()) {
         const ring::Placement& placement = *catalogue.at(table.id).placement;
@@ -155,10 +171,12 @@ RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& 
     }
     const auto served = [&](const port::Table& table, const Consistency& level) {
         ring::Placement& placement = *catalogue.at(table.id).placement;
-        const auto [at, is_new] = known.try_emplace({&placement, level.level, level.count, table.owners_only});
+        const bool needs_replica = (catalogue.at(table.id).resolver.capabilities & per_key_counters) != 0;
+        const auto [at, is_new] =
+            known.try_emplace({&placement, level.level, level.count, table.owners_only, needs_replica});
         if (is_new)
             at->second = {look.reads(placement, tokens[&placement], level, table.owners_only),
-                          look.writes(placement, tokens[&placement], level, table.owners_only)};
+                          look.writes(placement, tokens[&placement], level, table.owners_only, needs_replica)};
         return at->second;
     };
     for (const port::Table& table : catalogue.tables()) {

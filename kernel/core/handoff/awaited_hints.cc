@@ -52,6 +52,10 @@ bool AwaitedHints::is_over(const port::Turn& turn, NodeId node) const {
 
 void AwaitedHints::pump(const port::Turn& turn) {
     look_for_cuts(turn);
+    if (const bool rejects = members_.self().disk == wire::DiskRoom::none; rejects != catalogue_.rejects_writes()) {
+        catalogue_.reject_writes(rejects);
+        if (!rejects) returned(turn);
+    }
     if (awaited_.empty()) return;
     std::erase_if(awaited_, [&](NodeId node) { return is_over(turn, node); });
     catalogue_.stand_aside(!awaited_.empty());

@@ -2,8 +2,9 @@
 // node *stands aside*, which means that its read responses count only if the other replicas are too few or too slow.
 //
 // The node asks each member that is up whether it holds hints for this node, and stands aside until all have said no,
-// or for at most `longest`. It does so after a start, after a pause of its process, and when a member that was down
-// returns without having restarted, which indicates a network partition. Otherwise it sends nothing. Event loop only.
+// or for at most `longest`. It does so after a start, after a pause of its process, after its disk was full, and
+// when a member that was down returns without having restarted, which indicates a network partition. Otherwise it sends
+// nothing. Event loop only.
 #pragma once
 
 #include <map>

@@ -87,6 +87,10 @@ public:
     /// replicas respond.
     bool stands_aside() const { return stands_aside_; }
     void stand_aside(bool aside) { stands_aside_ = aside; }
+    /// Whether this node may lack acknowledged writes, because it stands aside or is rejecting writes.
+    bool may_be_stale() const { return stands_aside_ || rejects_writes_; }
+    bool rejects_writes() const { return rejects_writes_; }
+    void reject_writes(bool rejects) { rejects_writes_ = rejects; }
     /// Whether the partitioner has the capability keeps_key_order.
     bool keeps_order() const { return keeps_order_; }
     void keep_order(bool keeps) { keeps_order_ = keeps; }
@@ -165,6 +169,7 @@ private:
     std::map<TableId, std::size_t> by_id_;
     const MissingRanges* missing_;
     bool stands_aside_ = false;
+    bool rejects_writes_ = false;
     SerialState serial_;
     WallTime wanted_purge_{0};
     WallTime tombstones_from_{0};

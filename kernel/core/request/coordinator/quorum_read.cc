@@ -42,7 +42,7 @@ std::optional<View> QuorumRead::read_alone(const port::Turn& turn, Operation& op
     const bool one = groups.size() == 1 && groups.front().count == 1;
     if (!one || (!groups.front().datacentre.empty() && groups.front().datacentre != catalogue.seat().datacentre))
         return std::nullopt;
-    if (catalogue.stands_aside() || !catalogue.answers_for(table, TokenRange{op.token, op.token})) return std::nullopt;
+    if (catalogue.may_be_stale() || !catalogue.answers_for(table, TokenRange{op.token, op.token})) return std::nullopt;
     const EntryKey key{op.token, op.table, op.key};
     const auto held = replica_.read(turn, LocalRead{op.id, key, false});
     if (!held || !held->ok) return std::nullopt;
@@ -112,7 +112,7 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
         const bool complete = context_.catalogue.answers_for(table, TokenRange{op.token, op.token});
         context_.catalogue.loads().read(key);
         return replica_.read(turn,
-                             LocalRead{op.id, key, true, complete, op.deadline, context_.catalogue.stands_aside()});
+                             LocalRead{op.id, key, true, complete, op.deadline, context_.catalogue.may_be_stale()});
     }
     // Once an entry has been received, a hash is enough to tell whether another replica holds the same.
     op.asks.back().digest = op.reading.gathered_hash != 0;

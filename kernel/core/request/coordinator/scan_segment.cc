@@ -118,7 +118,7 @@ RangeQuery ScanCoordinator::query_of(const Operation& op) {
 bool ScanCoordinator::read_here(const port::Turn& turn, Operation& op) {
     SegmentState& state = segment_of(op);
     const bool complete = context_.catalogue.answers_for(context_.catalogue.at(op.table), state.range.tokens);
-    const bool returned = context_.catalogue.stands_aside();
+    const bool returned = context_.catalogue.may_be_stale();
     RangeQuery query = query_of(op);
     // A page that needs many reads, for example over tombstones, must let other requests run in between.
     if (plan_of(state).looked() <= loop_lines_max) {

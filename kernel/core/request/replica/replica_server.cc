@@ -99,7 +99,7 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ReadRe
     const bool complete = catalogue_.answers_for(**table, TokenRange{ask.key.token, ask.key.token});
     catalogue_.loads().read(ask.key);
     if (auto answer =
-            replica_.read(turn, LocalRead{id, ask.key, true, complete, asked.until, catalogue_.stands_aside()}))
+            replica_.read(turn, LocalRead{id, ask.key, true, complete, asked.until, catalogue_.may_be_stale()}))
         read_done(turn, id, *answer);
 }
 
@@ -187,7 +187,7 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ScanRe
                          ask.list,
                          query.only_digest,
                          catalogue_.answers_for(**table, ask.tokens),
-                         catalogue_.stands_aside()};
+                         catalogue_.may_be_stale()};
     if (const std::optional<RangePart> part = read_list_now(engine_, query)) {
         Waits waits;
         waits.begin_heard(turn);
