@@ -470,7 +470,7 @@ struct RemoveResponse {
   1: i32 status
   2: binary context
   3: Achieved achieved
-  /** Whether the key had a value. Versions that the context did not cover remain. */
+  /** Whether the key had a value, or no replica could tell. Versions that the context did not cover remain. */
   4: bool found
 }
 

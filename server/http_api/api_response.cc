@@ -238,7 +238,7 @@ void write_reply(ObjectWriter& out, const port::Reply& reply, const ApiAsked& as
             return write_write_result(out, reply);
         case port::Call::remove:
             out.add("found", reply.found);
-            if (!reply.found && reply.item.achieved.owners == 0) out.add("degraded", true);
+            if (reply.item.achieved.owners == 0) out.add("degraded", true);
             return out.add_opaque("context", reply.item.context);
         case port::Call::increment:
             return write_counter(out, reply);

@@ -146,14 +146,13 @@ Exit run(const Remove& remove, Session& session) {
     auto answer = write_with_retries(session, &thrift::AshlarClient::remove, std::move(request), resend);
     if (!answer) return session.fail(answer.failure());
     report("removed", remove.table, remove.key, *answer, session, "found", answer->found);
-    if (answer->found) return Exit::ok;
-    // Only a replica can tell that the key did not exist.
     if (answer->achieved.owners == 0) {
         session.out.complain(
             "warning: no replica of the key is reachable, so fallback nodes have stored the removal. A value that it "
             "has not seen can return with the replicas; check the key again then");
         return Exit::ok;
     }
+    if (answer->found) return Exit::ok;
     if (!session.json)
         session.out.complain("\"" + session.shown(remove.key) + "\" was not in table " + escape(remove.table));
     return Exit::not_found;

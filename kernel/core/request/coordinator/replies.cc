@@ -96,7 +96,9 @@ void Replies::send_written(const port::Turn& turn, const Operation& op) {
     wrap_context(ContextOf{op.table, table != nullptr ? table->resolver.tag : 0, op.key}, Given{op.written, op.stamp},
                  reply_context_);
     reply.item.context = reply_context_;
-    reply.found = op.writing.found;
+    // Only a replica can tell that a key did not exist.
+    reply.found = op.writing.found ||
+                  (op.call == port::Call::remove && !op.lookup.is_complete && op.quorum.achieved().owners == 0);
     // A fallback node, or a replica that is being rebuilt, holds only a part of the counter.
     if (op.writing.sum && !op.without_values && op.lookup.is_complete) reply.sum = op.writing.sum;
     reply.stored = true;
