@@ -69,6 +69,7 @@ TEST_F(Availability, WithoutAReplicaAKeyIsNeverReportedAsMissing) {
     // The removal has not seen the replicas' value, which therefore still exists.
     ASSERT_TRUE(cluster->call(4, TestNode::order_of(port::Call::remove, "key")).ok());
     EXPECT_EQ(code(), Code::unavailable);
+    EXPECT_TRUE(cluster->call(5, TestNode::order_of(port::Call::remove, "key")).found);
 }
 
 TEST_F(Availability, PartOfACounterNeverPassesForTheWhole) {
@@ -108,6 +109,41 @@ TEST_F(Availability, RequestsSucceedBeforeTheFailureDetectorHasNoticed) {
     ASSERT_TRUE(written.ok()) << written.value();
     EXPECT_EQ(written.item.achieved.owners, 1u);
     EXPECT_TRUE(cluster->call(6, overwriting("newer")).ok());
+}
+
+TEST_F(Availability, OnlyTheFirstRequestWaitsForSilentReplicas) {
+    start();
+    hang({2, 3});
+    const auto is_served = [&](port::Request request) {
+        request.deadline = cluster->at(1).now.steady + milliseconds(450);
+        return cluster->call(1, request).ok();
+    };
+    cluster->run(seconds(2));
+    EXPECT_FALSE(is_served(get()));
+    EXPECT_TRUE(is_served(get()));
+    EXPECT_TRUE(is_served(overwriting("new")));
+}
+
+TEST_F(Availability, ReplicasWithFullDisksDoNotHideARemovalFromAStrictRead) {
+    start();
+    for (const std::uint32_t node : {2u, 3u}) cluster->at(node).engine->refuse_writes = fail(Code::no_space, "full");
+    cluster->run(seconds(4));
+    ASSERT_TRUE(cluster->call(1, TestNode::order_of(port::Call::remove, "key")).ok());
+    for (const std::uint32_t node : {2u, 3u, 4u}) EXPECT_EQ(cluster->strict_get(node, "key").value(), "(none)") << node;
+    cluster->hold_back("push_hint");
+    cluster->hold_back_comparisons();
+    for (const std::uint32_t node : {2u, 3u}) cluster->at(node).engine->refuse_writes.reset();
+    cluster->run(seconds(4));
+    EXPECT_EQ(cluster->strict_get(2, "key").value(), "(none)") << "the hints have yet to arrive";
+}
+
+TEST_F(Availability, TheStatusKnowsThatAWriteFailsIfEveryReplicaIsFull) {
+    start();
+    for (const std::uint32_t node : {1u, 2u, 3u})
+        cluster->at(node).engine->refuse_writes = fail(Code::no_space, "full");
+    cluster->run(seconds(4));
+    for (const std::uint32_t node : {1u, 4u}) EXPECT_FALSE(cluster->call(node, overwriting("new")).ok()) << node;
+    EXPECT_EQ(cluster->at(4).refused().tables, std::vector<std::string>{"default"});
 }
 
 TEST_F(Availability, AWriteIsForwardedToAFallbackNodeIfAllReplicasAreSilent) {

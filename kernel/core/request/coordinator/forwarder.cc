@@ -221,7 +221,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     ops_.note_wait(turn, *op, *ask, ready.waited);
     if (ops_.send(turn, from, wire::ForwardStart{ready.ref, ready.there})) {
         ask->sent = turn.now.steady;
-        ask->is_covered = ask->is_silent = false;
+        ask->is_covered = ask->is_late = ask->is_silent = false;
         choose(turn, *op, from);
         return ops_.park(id);
     }

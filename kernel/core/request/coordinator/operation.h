@@ -47,7 +47,8 @@ struct ReplicaRequest {
     State state = State::waiting;
     bool digest = false;      ///< The read asked only for the hash of the entry.
     bool is_covered = false;  ///< A substitute for this slow replica has been asked, or none is left.
-    bool is_silent = false;   ///< The request has been unanswered for `silent_after`.
+    bool is_late = false;     ///< The request has been unanswered for `late_after` (silence.h).
+    bool is_silent = false;   ///< The node has been silent for so long that the operation may go on without it.
     std::uint64_t hash = 0;   ///< The hash of the replica's entry, or 0 if it has none.
     NodeId relay = {};        ///< If set, the write was sent through this node and not yet directly.
     bool returned = false;    ///< The replica was recently down, so it counts only if too few others respond.

@@ -16,8 +16,11 @@ constexpr Duration epoch_pause_most = milliseconds(320);
 
 /// Whether the operation could continue without this response, for example by asking another node.
 bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask, NodeId self) {
-    // A write needs this node's disk in any case, but a read can do without it.
-    if (ask.target.node == self) return op.stage() == Stage::reading && !op.strict && !ask.is_silent && !op.writes();
+    if (ask.target.node == self) {
+        // A write goes on without this node's sync only if the disk is known to hang, which is checked once.
+        if (op.stage() == Stage::writing) return !op.strict && !ask.is_late;
+        return op.stage() == Stage::reading && !op.strict && !ask.is_silent && !op.writes();
+    }
     switch (op.stage()) {
         case Stage::writing:
             return ask.relay.value != 0 || ((!op.strict || op.write_level.level == Level::any) && !ask.is_covered);

@@ -15,6 +15,7 @@ Supervisor::Supervisor(const AdmissionContext& context, member::Members& members
       ops_(ops),
       lifecycle_(lifecycle),
       parts_(parts),
+      unanswered_(members),
       timeouts_(meter.status_only("request_timeouts")),
       speculations_(meter.metric("ashlar_speculative_reads_total",
                                  "Reads that were sent to an additional replica because one was slow.",
@@ -77,18 +78,24 @@ void Supervisor::speculate(const port::Turn& turn, Operation& op) {
     parts_.reads.speculate(turn, op, target);
 }
 
-/// Stops waiting for a node that is silent for `silent_after`, and sends the read or write to other nodes instead.
+/// Stops waiting for a silent node (silence.h), and sends the read or write to other nodes instead.
 void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRequest& ask) {
     if (op.is_writing() && ask.relay.value != 0) {
         op.waits.note(turn, ask.sent, wire::WaitCause::silent, ask.relay);
         return parts_.writes.bypass_relays(turn, op);
     }
     const NodeId node = ask.target.node;
-    const bool was_silent = std::exchange(ask.is_silent, true);
-    if (!was_silent || op.stage() == Stage::reading) {
+    if (!std::exchange(ask.is_late, true)) {
+        if (!unanswered_.is_silent(node, turn.now.steady) && !(op.is_writing() && members_.disk_hangs(node))) return;
+        ask.is_silent = true;
+        ops_.note_unanswered(turn, op, ask);
+    } else if (!std::exchange(ask.is_silent, true) || op.stage() == Stage::reading) {
         if (op.is_writing() && !ops_.seems_gone(turn, node)) return;
         ops_.note_unanswered(turn, op, ask);
-        if (node != context_.catalogue.self()) members_.data_path(node, false, Duration{0}, turn.now);
+        if (node != context_.catalogue.self()) {
+            members_.data_path(node, false, Duration{0}, turn.now);
+            unanswered_.note(node, turn.now.steady);
+        }
     }
     if (op.stage() == Stage::reading) return parts_.reads.pass_by(turn, op, ask);
     ask.is_covered = true;
@@ -173,6 +180,8 @@ void Supervisor::report_unanswered(const port::Turn& turn, const Operation& op) 
         // replica that has sent nothing since the request, because a hung node would inflate the speculation delay.
         if (is_read && ask.sent <= members_.heard(ask.target.node))
             ops_.timings().replica(op.table, Operations::read_kind(op), waited);
+        // Without this, no node would ever be found silent if all clients give up before `silent_after`.
+        if (silent_after <= waited + waited) unanswered_.note(ask.target.node, turn.now.steady);
         // A timeout counts against the replica only after `silent_after`, since the client's deadline may be short.
         if (op.deadline <= turn.now.steady && silent_after <= waited)
             members_.data_path(ask.target.node, false, Duration{0}, turn.now);

@@ -5,6 +5,7 @@
 #include "request/coordinator/client_calls.h"
 #include "request/coordinator/read_phase.h"
 #include "request/coordinator/scan_coordinator.h"
+#include "request/coordinator/silence.h"
 
 namespace ashlar::request {
 
@@ -42,6 +43,7 @@ private:
     Operations& ops_;
     RequestLifecycle& lifecycle_;
     Parts parts_;
+    UnansweredNodes unanswered_;
     Meter::Counter& timeouts_;
     Meter::Counter& speculations_;
 };
