@@ -44,11 +44,19 @@ type request struct {
 	id          []byte // the request ID, by which nodes recognise a retry; send generates one if it is nil
 	repeated    bool   // whether an earlier attempt with this ID may have been applied
 
+	round *round // for a batch, what its requests share, or nil
+
 	revokedAt time.Time // when a node first refused this request because of a revoked certificate, or zero
 
 	dedicated *dedicated    // for a long poll, the separate connection to use
 	wait      time.Duration // how long the node may hold the request
 	local     bool          // whether only a node in the client's data centre may serve the request
+}
+
+// round carries the failover of a batch from one request to the next, which retries the items that have failed.
+type round struct {
+	asked    []*node // the nodes that have failed since the round began
+	servedBy *node   // the node that responded to the latest request
 }
 
 // needsNewConnection reports whether to repeat the request because the connection's certificate has been revoked. A new connection may
@@ -442,6 +450,10 @@ func (c *caller) choose(q *request, asked []*node, knownFirst, urgent bool) *nod
 	}
 	if place, known := ring.placeOf(q); known {
 		if owner := ring.walk(place, c.isSerial(q.table), fit); owner != nil {
+			return owner
+		}
+	} else if len(ring.claims) > 0 { // Any node will do, but those in the client's data centre come first.
+		if owner := ring.walk(int(random(int64(len(ring.claims)))), false, fit); owner != nil {
 			return owner
 		}
 	}

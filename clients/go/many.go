@@ -67,13 +67,14 @@ func (t *Table[T]) part(begin func() (*limit, error), call string, id []byte, it
 	}
 	var out []found
 	var open []int // the indices of the items that have no final response yet
+	tried, progressAt := &round{}, time.Now()
 	unsure, answered := map[int]bool{}, false
 	options := multiGetRequestOptions
 	if id != nil {
 		options = multiPutRequestOptions
 	}
 	for pause := firstPause; ; {
-		q := &request{call: call, table: t.name, options: options, level: t.level, write: id != nil, id: id}
+		q := &request{call: call, table: t.name, options: options, level: t.level, write: id != nil, id: id, round: tried}
 		q.group = func(r *ring) (string, bool) { return r.groupOfAll(t.name, items) }
 		q.fields = func(w *writer, h *hello) {
 			if out == nil {
@@ -111,7 +112,7 @@ func (t *Table[T]) part(begin func() (*limit, error), call string, id []byte, it
 		}
 		answered = true
 		var again []int
-		wait := time.Duration(0)
+		wait, movesOn := time.Duration(0), false
 		for at, place := range open {
 			one := answer.items[at]
 			out[place] = one
@@ -123,7 +124,7 @@ func (t *Table[T]) part(begin func() (*limit, error), call string, id []byte, it
 			unsure[place] = unsure[place] || lost || q.write && bad.landed
 			failed[items[place].key] = &Error{Code: bad.code, reason: bad.reason, kind: kindOf(bad.code, unsure[place]), why: bad.detail}
 			if bad.code.passing() && !l.givesUpAt(bad.code) && !(unsure[place] && t.caller.unsafe(q) != "") {
-				again = append(again, place)
+				again, movesOn = append(again, place), movesOn || bad.code != CodeOverloaded
 				if told := time.Duration(bad.afterMs) * time.Millisecond; told > wait {
 					wait = told
 				}
@@ -131,7 +132,7 @@ func (t *Table[T]) part(begin func() (*limit, error), call string, id []byte, it
 		}
 		if len(again) < len(open) {
 			// Some items succeeded, so the others may have failed only because the response was full. Retry them with a fresh timeout.
-			if pause = firstPause; len(again) > 0 {
+			if pause, progressAt = firstPause, time.Now(); len(again) > 0 {
 				if l, err = begin(); err != nil {
 					return out, nil // The errors of the remaining items are already in failed.
 				}
@@ -141,6 +142,10 @@ func (t *Table[T]) part(begin func() (*limit, error), call string, id []byte, it
 				wait = some
 			}
 			pause = shorter(2*pause, pauseMax)
+		}
+		// Other nodes would apply the same limits, so an overloaded node is left only after the time for one attempt without progress.
+		if movesOn || time.Since(progressAt) > l.share {
+			tried.asked = append(tried.asked, tried.servedBy)
 		}
 		if open = again; len(open) == 0 || l.left() <= wait {
 			return out, nil

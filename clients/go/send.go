@@ -48,6 +48,9 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 		}
 	}
 	s := sending{caller: c, l: l, q: q, backoff: firstPause}
+	if q.round != nil && len(q.round.asked) < len(c.ring.Load().nodes) { // Otherwise a new round begins.
+		s.asked = q.round.asked
+	}
 	if c.options.Trace != nil {
 		s.trace = c.traceparent(l.ctx)
 	}
@@ -55,6 +58,9 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 		n, bad := s.ask(&out)
 		if bad == nil {
 			s.succeeded(n)
+			if q.round != nil {
+				*q.round = round{asked: s.asked, servedBy: n}
+			}
 			return out, s.unsure, nil
 		}
 		if bad.lost != nil && bad.lost.final {

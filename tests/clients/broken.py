@@ -282,6 +282,8 @@ FAULTS: dict[str, list[Patch]] = {
     "hello-declines-the-newest-value": [("_rules.py", "OMIT_NEWEST_VALUE, True", "OMIT_NEWEST_VALUE, False")],
     "owners-only-is-sent-with-every-request-of-a-call": [("_values.py", 'level("one", owners_only)', 'level("one")')],
     "watch-reads-only-from-replicas": [("_watches.py", "quorum._replace(owners_only=True)", "quorum")],
+    "failed-batch-item-moves-on-to-an-untried-node": [("_batches.py", "request.tried.add(request.node)", "pass")],
+    "batch-leaves-its-data-centre-last": [("_batches.py", "if is_overdue or any(", "if True or any(")],
     "unknown-data-centre-is-rejected": [("_rules.py", "self.is_centre_unseen = bool(centre)", "self.is_centre_unseen = False")],
     "data-centre-that-was-removed-is-not-rejected": [("_rules.py", "            self.is_centre_unseen = False\n", "            return False\n")],
     "data-centre-is-not-rejected-without-a-ring": [("_rules.py", "return bool(centres) and self.is_centre_unseen", "return self.is_centre_unseen")],

@@ -276,6 +276,47 @@ def in_centres(t: Trial, *centres: str) -> None:
         node.ring = ring([one.address for one in t.nodes], centres=list(centres))
 
 
+def retried_at(t: Trial, call: str, keys: list[str], failures: list[dict[str, Any]]) -> list[Arrival]:
+    """Runs a batch in which the key "a" fails in these ways, at whichever nodes it reaches, and then succeeds. Returns the requests."""
+    everywhere(t, **{call: [in_turn(*(items_with({b"a": one}) for one in failures), answer())]})
+    before = len(t.calls(call))
+    if call == "multi_get":
+        t.ask("get_many", keys=keys)
+    else:
+        t.ask("put_many", items=[[key, "new"] for key in keys])
+    return t.calls(call)[before:]
+
+
+@case(nodes=5)
+def failed_batch_item_moves_on_to_an_untried_node(t: Trial) -> None:
+    """A node that is cut off from its peers still responds to a batch, but fails its items. They go to each node in turn, like a single
+    call, and start another round after the last."""
+    for call in ("multi_get", "multi_put"):
+        failures = [failure("UNAVAILABLE"), failure("TIMED_OUT", landed=call == "multi_put"), failure("CLOSED"), *[failure("UNAVAILABLE")] * 2]
+        for keys in (["a"], ["a", "fine"]):
+            t.ask("connect", **t.options)
+            sent = retried_at(t, call, keys, failures)
+            asked = [t.nodes.index(one.node) for one in sent]
+            expect(len(asked) == 6 and len(set(asked[:5])) == 5, f"a {call} of {keys} went to the nodes {asked}")
+            expect(all(len(one.request.get("keys") or one.request["items"]) == 1 for one in sent[1:]), "an item that had succeeded was sent again")
+            if call == "multi_put":
+                options = [one.request["options"] for one in sent]
+                expect(len({one["request_id"] for one in options}) == 1, "a retry has another request ID")
+                expect(all(one.get("repeated") for one in options[2:]), "the retry of an item that may have been applied is not marked")
+
+
+@case(nodes=4, timeout_ms=60_000)
+def batch_leaves_its_data_centre_last(t: Trial) -> None:
+    """Items reach the other data centre once the client's own nodes have failed them. A full response or a rate limit is no such failure."""
+    in_centres(t, "north", "south", "north", "south")
+    t.ask("connect", **t.options, datacentre="south")
+    t.ask("get", key="a")
+    for call in ("multi_get", "multi_put") * 3:
+        for one, count, local in ((failure("UNAVAILABLE"), 2, [True, True, False]), ({**failure("OVERLOADED"), "retry_after_ms": 1}, 3, [True] * 4)):
+            asked = [t.nodes.index(sent.node) for sent in retried_at(t, call, ["a", "fine"], [one] * count)]
+            expect([at in (1, 3) for at in asked] == local, f"after the error {one['error_code']}, a {call} went to the nodes {asked}")
+
+
 @case(nodes=2)
 def unknown_data_centre_is_rejected(t: Trial) -> None:
     """Either `connect` or every call fails, and the error names the data centres that exist."""

@@ -120,12 +120,17 @@ class Batches {
     const failed = new Map()
     /** @type {Map<Item, Fields>} */
     const answers = new Map()
+    /** @type {Set<string>} */
+    const asked = new Set()
+    let progressAt = performance.now()
     for (let pause = FIRST_PAUSE_MS; ;) {
       /** @type {Fields} */
       let good
       let lost = false // whether the response to an earlier attempt of this request was lost
+      /** @type {string | undefined} */
+      let address
       try {
-        ({ good, unsure: lost } = await this.caller.call({
+        ({ good, unsure: lost, address } = await this.caller.call({
           call,
           table: this.kind.name,
           group: ring => ring.groupOfAll(this.kind.name, count ? part : items),
@@ -134,6 +139,7 @@ class Batches {
           write: writes,
           id,
           repeated: part.some(item => failed.get(item)?.unsure),
+          asked,
           overwrites,
           size: 1 << 12,
           fields: (writer, request, hello) => {
@@ -169,11 +175,15 @@ class Batches {
       if (again.length < part.length) {
         // Some items succeeded, so the others may have failed only because the response was full. Retry them with a fresh timeout.
         pause = FIRST_PAUSE_MS
+        progressAt = performance.now()
         limit.begin()
       } else {
         wait = Math.max(wait, Math.random() * pause)
         pause = Math.min(2 * pause, PAUSE_MOST_MS)
       }
+      // Other nodes would apply the same limits, so an overloaded node is left only after a quarter of the timeout without progress.
+      const movesOn = performance.now() - progressAt > limit.timeout / 4 || again.some(item => failed.get(item)?.code !== CODES.OVERLOADED)
+      if (address && movesOn) asked.add(address)
       part = again
       if (!again.length || wait >= limit.left) break
       if (wait) await limit.pause(wait).catch(() => {}) // If the pause is interrupted, the next call reports why.

@@ -56,6 +56,7 @@ const FAR_OPENING_MS = 100
  * @property {boolean} [isMerged] the value was merged from siblings, and therefore has a higher size limit
  * @property {Buffer} [id] the request ID, if several calls share one, as the parts of a batch do
  * @property {boolean} [repeated] an earlier call with the same ID may have applied part of this batch
+ * @property {Set<string>} [asked] the nodes that have failed in the current round, which a batch carries over to the retry of its items
  * @property {(value: bigint) => number | bigint} [settled] converts the result that `settle` reports for an increment
  * @property {boolean} [operation] the write is a CRDT operation, which must be retried at the same node, because no other node would
  *   recognise the retry
@@ -159,7 +160,8 @@ class Caller {
   /**
    * @param {Request} request
    * @param {Limit} limit
-   * @returns {Promise<{ good: Fields, unsure: boolean }>} `unsure` means that an earlier attempt may have been applied too
+   * @returns {Promise<{ good: Fields, unsure: boolean, address?: string }>} `unsure` means that an earlier attempt may have been applied
+   *   too, and `address` is that of the node that responded
    */
   async call(request, limit) {
     const { write = false, operation = false, dedicated, waitMs = 0 } = request
@@ -169,7 +171,8 @@ class Caller {
     /** @type {Try[]} */
     const tries = []
     /** @type {Set<string>} */
-    const asked = dedicated?.asked ?? new Set()
+    const asked = dedicated?.asked ?? request.asked ?? new Set()
+    if (request.asked && asked.size >= this.ring.all.length) this.#startOver(asked)
     /** @type {Node | undefined} */
     let only
     /** @type {Node | undefined} */
@@ -284,7 +287,7 @@ class Caller {
           if (node.answered()) log(node.address, 'is responding again')
           const epoch = request.achieved && answer.good[request.achieved]?.[api.Achieved.epoch]
           if (this.#learner.outdated(epoch)) await this.#learner.renew(connection, epoch, limit).catch(() => {})
-          return { good: answer.good, unsure }
+          return { good: answer.good, unsure, address: node.address }
         }
         bad = refusalOf(answer)
         // A new connection may present a renewed certificate, so this refusal is final only on one that is newer than the first refusal.
@@ -502,15 +505,13 @@ class Caller {
    * @param {boolean} urgent a node that has failed comes last even if it is due to be probed
    */
   #choose(request, asked, knownFirst, urgent) {
-    const owners = this.#owners(request)
-    const walk = request.local ? this.ring.local(owners ?? this.ring.all) : owners ?? this.ring.all
-    const from = owners ? 0 : Math.floor(Math.random() * walk.length)
+    const all = this.#owners(request) ?? this.ring.anyWalk()
+    const walk = request.local ? this.ring.local(all) : all
     const now = performance.now()
     /** @type {Node | undefined} */
     let last
     for (const known of knownFirst ? [true, false] : [false]) {
-      for (let i = 0; i < walk.length; ++i) {
-        const address = walk[(from + i) % walk.length]
+      for (const address of walk) {
         if (asked.has(address)) continue
         const node = this.#node(address)
         if (known && !node.known) continue
@@ -518,7 +519,7 @@ class Caller {
         last ??= node
       }
     }
-    return last ?? this.#node(walk[from])
+    return last ?? this.#node(walk[0])
   }
 
   /**

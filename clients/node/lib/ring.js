@@ -190,6 +190,14 @@ class Ring {
     return walk
   }
 
+  /** Returns the order in which to try the nodes if any of them will do. It starts at a random one, in the client's data centre if possible. */
+  anyWalk() {
+    const members = this.#members.filter(one => !this.remote.has(one.node)).map(one => one.address)
+    const near = this.remote.size && members.length ? members : this.all
+    const from = Math.floor(Math.random() * near.length)
+    return [...new Set([...near.slice(from), ...near, ...this.all])]
+  }
+
   /**
    * Walks around the ring from the token range with the index `claim`, and lists each member once.
    * @param {number} claim

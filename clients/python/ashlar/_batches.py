@@ -1,7 +1,7 @@
 """Batch calls. A batch is split into parts that fit the node's limits, and only the items that failed are retried."""
 from __future__ import annotations
 
-from typing import Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
+from typing import Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Set, Tuple, TypeVar, Union
 
 from . import _api as api, _codec as codec
 from ._calls import Calls, is_crowded, is_degraded, reading
@@ -9,7 +9,7 @@ from ._codec import Fields, flag, text
 from ._entry import Entry, key_text
 from ._rules import ELSEWHERE, LATER, NO_QUORUM, OVERWRITE, READ, WRITE, Limits, Steps, Try, new_id
 from ._values import Key, Quorum, Ttl, key_bytes, ttl_fields
-from .errors import NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, reason_of_older_node, rejection
+from .errors import NO_SPACE, OVERLOADED, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, reason_of_older_node, rejection
 
 V = TypeVar("V")
 Items = Union[Mapping[str, V], Mapping[bytes, V], Iterable[Tuple[Key, V]]]
@@ -51,6 +51,7 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
     rid, left, at = new_id() if kind else b"", list(range(len(items))), 0
     found: Dict[int, Fields] = {}
     failed: Dict[int, AshlarError] = {}
+    tried: Dict[int, Set[str]] = {}  # for each item that is to be retried, the nodes that have failed it
     if not calls.core.mapped:
         yield from calls.core.first_ring(limits, True)  # Connecting also fetches the node's batch limits.
     group = calls.core.ring.group_of_all(calls.table, (key for key, _ in items))
@@ -69,6 +70,7 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
         wanted = codec.listed(batch.wanted, codec.STRUCT if kind else codec.BYTES, [items[place][1] for place in part])
         request = Try(batch.call, calls.table, calls._name + wanted, batch.options, kind, rid)
         request.repeated = any(isinstance(failed.get(place), OutcomeUnknown) for place in part)
+        request.tried = {node for place in part for node in tried.pop(place, ())}
         try:
             good = yield from calls.core.call(request, group, limits)
         except AshlarError as why:
@@ -95,6 +97,11 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
         if again:
             # If some items succeeded, the others may have failed only because the response was full, so they are retried at once.
             progress = len(again) < len(part)
+            # Other nodes would apply the same limits, so an overloaded node is left only after a quarter of the timeout without progress.
+            is_overdue = not progress and limits.end - calls.core.clock() < 0.75 * time
+            if is_overdue or any(failed[place].code != OVERLOADED for place in again):
+                request.tried.add(request.node)
+            tried.update(dict.fromkeys(again, request.tried))
             pause = pause if progress else max(pause, 0.05)
             if limits.end - calls.core.clock() - pause > 0.01 and calls.core.budget >= 1:
                 calls.core.budget -= 0 if progress else 1

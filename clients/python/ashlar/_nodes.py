@@ -77,10 +77,13 @@ class Nodes:
 
     # Failures.
 
-    def walk(self, key: Optional[bytes], serial: bool) -> List[str]:
-        """Returns the nodes to try for a key, in order."""
+    def walk(self, key: Optional[bytes], serial: bool, tried: Optional[Set[str]] = None) -> List[str]:
+        """Returns the nodes to try for a key, in order. Those in `tried` come last. If that is all of them, it is emptied for a new round."""
         walk = self.ring.walk(key, serial)
-        return self.well_first(walk) if self.resting else walk
+        if tried and tried.issuperset(walk):
+            tried.clear()
+        walk = self.well_first(walk) if self.resting else walk
+        return sorted(walk, key=tried.__contains__) if tried else walk
 
     def well_first(self, walk: List[str]) -> List[str]:
         well: List[str] = []

@@ -125,13 +125,14 @@ class Try:
     """A request in progress. The same object is updated for each attempt."""
 
     __slots__ = ("name", "table", "before", "place", "level", "rid", "after", "kind", "node", "number", "began", "span", "whole", "end", "opening", "trace",
-                 "landed", "repeated", "settle", "sent", "received", "wait", "revoked_at", "is_merged")
+                 "landed", "repeated", "settle", "sent", "received", "wait", "revoked_at", "is_merged", "tried")
 
     def __init__(self, name: bytes, table: str, before: bytes, place: int, kind: int = READ, rid: bytes = b"", after: bytes = b"") -> None:
         self.name, self.table, self.before, self.place = name, table, before, place
         self.kind, self.rid, self.after, self.trace = kind, rid, after, b""
         self.landed = ""  # the first node that may have applied the write without confirming it
         self.repeated = False  # whether an earlier call with the same request ID may have applied part of this batch
+        self.tried: Optional[Set[str]] = None  # for a batch, the nodes at which its items have failed in the current round
         # Finds out whether the write was applied. It is set only for a single-key write to a serial table.
         self.settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None
         self.level, self.node, self.number, self.began, self.span, self.whole, self.end, self.sent, self.received = b"", "", 0, 0.0, 0.0, 0.0, 0.0, 0, 0
@@ -243,7 +244,7 @@ class Core(Nodes):
         if key and self.ring.separators:
             key = self.ring.group_of(request.table, key)
         serial = request.table in self.serial
-        walk = self.walk(key, serial)
+        walk = self.walk(key, serial, request.tried)
         if first and first not in self.resting:
             walk = sorted(walk, key=lambda one: one != first)
         tries: List[Tuple[str, str]] = []
@@ -272,7 +273,7 @@ class Core(Nodes):
                 if request.kind and lost.sent:
                     request.landed = request.landed or node
                 if type(lost) is Elsewhere:
-                    walk, turn = self.walk(key, serial), 0
+                    walk, turn = self.walk(key, serial, request.tried), 0
                     continue
                 took = self.clock() - request.began  # `began` may have advanced while the attempt waited for a connection.
                 if lost.busy or code == NOT_AUTHORIZED:
@@ -308,6 +309,8 @@ class Core(Nodes):
                     yield from self.renew(node, end, request.kind)
                 return good
             tries.append((node, sentence))
+            if request.tried is not None:
+                request.tried.add(node)
             if is_optional and code in NO_QUORUM and not unanswered:
                 raise self.failure("too few nodes responded to the read", code, "", tries, bad) from None
             retry_after = (bad.get(api.STORE_ERROR_RETRY_AFTER_MS) or 0) / 1000 if bad else 0.0

@@ -33,6 +33,7 @@ final class Batch {
     private final Expiry expiry; // null for a read
     private final boolean precedesWrite;
     private final byte[] id; // All requests share it, so that nodes recognise an item that is retried.
+    private final List<Node> tried = new ArrayList<>(); // the nodes that have failed the open items in the current round
     private List<Item> open; // the items of the current request, or null until a node's limits have decided how many fit
 
     private Batch(RawTable table, Operation operation, Expiry expiry, boolean precedesWrite) {
@@ -143,7 +144,9 @@ final class Batch {
     /** Sends as many of the items as fit into a request, and returns their number. It throws only if no item has got a response. */
     private int sendPart(List<Item> items) {
         open = null;
+        tried.clear();
         Deadline deadline = newDeadline();
+        long allowed = deadline.remaining();
         Request request = request(items);
         List<Response> results = exchange(deadline, request);
         int count = open.size();
@@ -160,6 +163,10 @@ final class Batch {
                 } else {
                     wait = Math.max(wait, Time.jitter(backoff));
                     backoff = Math.min(2 * backoff, Dispatch.MAX_BACKOFF);
+                }
+                // Other nodes would apply the same limits, so an overloaded node is left only after a quarter of the timeout without progress.
+                if (deadline.remaining() < allowed - allowed / 4 || open.stream().anyMatch(item -> item.failure.code() != ErrorCode.OVERLOADED)) {
+                    tried.add(request.servedBy);
                 }
                 if (deadline.remaining() <= wait) {
                     return count;
@@ -211,6 +218,7 @@ final class Batch {
     private Request request(List<Item> items) {
         Request request = table.request(expiry == null ? Method.MULTI_GET : Method.MULTI_PUT, null);
         request.id = id;
+        request.tried = tried;
         request.overwrites = expiry != null && items.stream().anyMatch(item -> item.context == null);
         request.isRepeated = open != null && open.stream().anyMatch(item -> item.mayBeApplied);
         request.group = ring -> commonGroup(ring, items);

@@ -19,7 +19,7 @@ final class Dispatch {
     private final Client client;
     private final Deadline deadline;
     private final Request request;
-    private final List<Node> tried = new ArrayList<>(0); // the nodes of the current round
+    private final List<Node> tried; // the nodes of the current round
     private Map<String, Integer> failures; // how often each node has failed with each message
     private int attempts;
     private int requestBytes;
@@ -33,6 +33,10 @@ final class Dispatch {
         this.client = client;
         this.deadline = deadline;
         this.request = request;
+        tried = request.tried == null ? new ArrayList<>(0) : request.tried;
+        if (tried.size() >= client.router.ring().nodes.size()) {
+            tried.clear();
+        }
     }
 
     Response run() {
@@ -57,6 +61,7 @@ final class Dispatch {
                 deadline.operation().recordTiming(response.timing);
                 report(node, began, null);
                 client.recordSuccess(node);
+                request.servedBy = node;
                 return response;
             } catch (AttemptFailure failure) {
                 if (failure.kind != AttemptFailure.Kind.REROUTE || deadline.isOver() || client.background.isClosed()) {
@@ -91,7 +96,7 @@ final class Dispatch {
         }
         fallback = null;
         int range = ring.rangeOf(request);
-        Node replica = range < 0 ? null : ring.walk(range, client.tables.isSerial(request.table), this::accepts);
+        Node replica = range < 0 ? ring.walkFromAnywhere(this::accepts) : ring.walk(range, client.tables.isSerial(request.table), this::accepts);
         if (replica != null) {
             return replica;
         }

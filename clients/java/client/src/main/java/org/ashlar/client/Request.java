@@ -1,5 +1,6 @@
 package org.ashlar.client;
 
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -29,6 +30,10 @@ final class Request {
     boolean isRepeated;
     /** Whether an attempt of this request has failed in such a way that it may have been applied. */
     boolean mayBeApplied;
+    /** For a batch, the nodes that have failed in the current round, which it carries over to the retry of its items. */
+    List<Node> tried;
+    /** The node that has responded. */
+    Node servedBy;
 
     Request(Method method, String table, byte[] key, Quorum quorum) {
         this.method = method;

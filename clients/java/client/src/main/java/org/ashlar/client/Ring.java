@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -111,6 +112,11 @@ final class Ring {
         }
         int found = Arrays.binarySearch(firstTokens, token ^ Long.MIN_VALUE);
         return found >= 0 ? found : Math.floorMod(-found - 2, firstTokens.length);
+    }
+
+    /** Like {@link #walk}, for a request that can go to any node. It starts at a random token range. */
+    Node walkFromAnywhere(Predicate<Node> accepts) {
+        return owners.isEmpty() ? null : walk(ThreadLocalRandom.current().nextInt(owners.size()), false, accepts);
     }
 
     /**
