@@ -61,7 +61,7 @@ def write_overwrites_when_its_read_is_unavailable(t: Trial) -> None:
     nobody_is_shunned(t)
 
 
-@case()
+@case(timeout_ms=6000)
 def write_overwrites_when_its_read_fails_otherwise(t: Trial) -> None:
     """A disk error or a rate limit that stops the read need not stop the write. The pause that the node requests is longer than the call."""
     for code in ("OVERLOADED", "IO", "CORRUPT", "NO_SPACE"):

@@ -103,9 +103,22 @@ Result<void> apply_ttl(std::int64_t ttl_s, port::Item& item) {
     return {};
 }
 
+/// Writes eight hexadecimal digits. Every get does this, so the digits are computed together, one in each byte.
+static char* write_hex8(std::uint32_t value, char* out) {
+    constexpr std::uint64_t each = 0x0101010101010101;
+    std::uint64_t digits = value;
+    digits = (digits | digits << 16) & 0x0000ffff0000ffff;
+    digits = (digits | digits << 8) & 0x00ff00ff00ff00ff;
+    digits = (digits | digits << 4) & 0x0f * each;
+    const std::uint64_t letters = (digits + 6 * each) >> 4 & each;
+    const std::uint64_t text = __builtin_bswap64(digits + '0' * each + ('a' - '0' - 10) * letters);
+    std::memcpy(out, &text, sizeof text);
+    return out + sizeof text;
+}
+
 std::size_t write_dot(const Dot& dot, char* out) {
     char* at = out;
-    for (int shift = 60; shift >= 0; shift -= 4) *at++ = "0123456789abcdef"[(dot.actor.node.value >> shift) & 15];
+    for (const int shift : {32, 0}) at = write_hex8(static_cast<std::uint32_t>(dot.actor.node.value >> shift), at);
     *at++ = ':';
     at = std::to_chars(at, out + dot_text_max, dot.actor.incarnation).ptr;
     *at++ = ':';
