@@ -56,7 +56,7 @@ class Calls:
         got = self.get(b"k")
         self.assertEqual([version.value for version in got.values], [b"v"])
         self.assertGreater(got.values[0].written_us, 1_500_000_000_000_000)
-        self.assertTrue(got.values[0].dot)
+        self.assertEqual(got.values[0].dot.split(":")[0], self.store.hello(HelloRequest()).node)
         self.check_achieved(got.achieved, write=False)
         seen = self.store.exists(ExistsRequest(table="default", key=self.prefix + b"k"))
         self.assertTrue(seen.found)
