@@ -186,6 +186,8 @@ private:
                 tables::Catalogue& theirs = node.machine->catalogue();
                 const tables::ServedTable* served = theirs.find(table.table->id);
                 node.facts.is_complete = i < walk.owners && served != nullptr && theirs.answers_for(*served, range);
+                // A node that has lost any data may have lost its Paxos promises, and votes for no key at first.
+                if (out.is_serial && !is_scan && node.machine->gaps_milli() != 0) node.facts.is_complete = false;
                 node.facts.takes_hints = node.machine->swarm().limits.hint_bytes >= port::Limits{}.hint_bytes;
             }
             out.nodes.push_back(std::move(node));

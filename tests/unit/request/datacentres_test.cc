@@ -45,6 +45,14 @@ TEST(TwoDatacentres, AFallbackNodeIsKeptForTheReplicaOfItsOwnDataCentre) {
     }
 }
 
+TEST(TwoDatacentres, AFallbackNodeStaysFreeUntilItsLocalReplicaTurnsOutToBeSilent) {
+    TestCluster cluster(ClusterOptions{2, 1, "dotted_version_vector", 2});
+    cluster.lose({1, 2});
+    cluster.silence(3, 4);
+    const Answer put = cluster.put(4, "key", "value", local_quorum);
+    EXPECT_TRUE(put.ok()) << put.value();
+}
+
 TEST(TwoDatacentres, ARestartedNodeKnowsTheDataCentreOfAReplicaThatItHasNotHeardFrom) {
     TestCluster cluster(ClusterOptions{2, 1, "dotted_version_vector", 2});
     cluster.lose({1, 2, 3});

@@ -5,6 +5,16 @@
 #include "request/coordinator/request_errors.h"
 
 namespace ashlar::request {
+namespace {
+
+/// Whether a fallback node would not count in place of this remote replica, but could for one in its own data centre.
+/// It then stays free in case such a replica fails, and the coordinator keeps the hint.
+bool is_kept_free(const Quorum& quorum, const ring::Placement& placement, const tables::Target& fallback) {
+    const View own = placement.datacentre_of(fallback.node);
+    return own != placement.datacentre_of(fallback.absent) && !quorum.awaits({}) && quorum.awaits(own);
+}
+
+}  // namespace
 
 /// Counts a large entry against the budget. A write that may already have been applied is never stopped by that.
 Result<void> QuorumWrite::claim_memory(Operation& op, View entry) {
@@ -23,6 +33,7 @@ Result<void> QuorumWrite::begin(const port::Turn& turn, Operation& op, tables::S
     const Walk& walk = table.placement->writers(op.token);
     ops_.begin_quorum(op, op.write_needs, table, walk, TokenRange{op.token, op.token});
     for (const tables::Target& target : ops_.writers(table, walk)) {
+        if (!target.owner() && is_kept_free(op.quorum, *table.placement, target)) continue;
         op.asks.push_back(ReplicaRequest{target, turn.now.steady});
         op.quorum.ask(datacentre_of(table, target), !target.owner(), sides_of(table, op, target));
     }
@@ -131,9 +142,7 @@ void QuorumWrite::ask_stand_in(const port::Turn& turn, Operation& op, const tabl
     NodeId owner = failed.owner() ? failed.node : failed.absent;
     tables::Target next = tables::next_stand_in(table->placement->writers(op.token), owner, context_.health, asked);
     if (next.node.value == 0) return;
-    // A node that would not count here stays free for a replica of its own data centre. This node then keeps the hint.
-    if (!op.quorum.awaits(datacentre_of(*table, next)) && op.quorum.awaits(table->placement->datacentre_of(next.node)))
-        return;
+    if (is_kept_free(op.quorum, *table->placement, next)) return;
     op.asks.push_back(ReplicaRequest{next, turn.now.steady});
     op.quorum.ask(datacentre_of(*table, next), true, sides_of(*table, op, next));
     std::size_t place = op.asks.size() - 1;
