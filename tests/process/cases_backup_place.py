@@ -318,7 +318,9 @@ class Disks(Places):
     def test_a_backup_survives_a_stalled_upload_command(self):
         """The stall outlasts the node's timeouts for idle connections and unused checkpoints."""
         self.daemon.terminate()
-        self.daemon.settings.update({"storage_engine.lsm.memtable_bytes": "64 MiB", "storage_engine.lsm.table_bytes": "64 MiB"})
+        # The start flushes an SSTable that does not count towards a compaction, so none must seem to be due (see wait_at_rest).
+        self.daemon.settings.update({"storage_engine.lsm.memtable_bytes": "64 MiB", "storage_engine.lsm.table_bytes": "64 MiB",
+                                     "storage_engine.lsm.l0_compact_tables": 8})
         self.daemon.start()
         self.write(0, 1000)
         self.daemon.terminate()

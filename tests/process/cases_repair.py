@@ -176,7 +176,8 @@ class Repair(WholeCluster):
         finally:
             self.cluster.resume(2)
         code = self.cli(0)("verify", "--table", "newer").returncode
-        self.assertIn(code, (0, 4), "a table that is empty everywhere differs nowhere")
+        # The exit code is 5 if the resumed node is asked before it has learnt of the table.
+        self.assertIn(code, (0, 4, 5), "a table that is empty everywhere differs nowhere")
         wait_until("the table compared", lambda: self.cli()("verify", "--table", "newer").returncode == 0)
 
     def test_a_job_is_followed_by_its_number(self):
