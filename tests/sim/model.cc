@@ -94,7 +94,9 @@ bool Model::surely_replaced(const WriteRecord& old, const Shown& shown) const {
                                           [this](WriteNumber number) { return writes_[number].invoked; });
     for (; newer != covering->second.end(); ++newer) {
         const WriteRecord& other = writes_[*newer];
-        bool saw = other.sees_all && Reach::overlap(old.owners, other.read_owners, old.all);
+        // An overwrite goes ahead once it has read as many replicas as its write needs.
+        bool saw = other.sees_all && Reach::overlap(old.owners, other.read_owners, old.all) &&
+                   Reach::overlap(old.owners, other.owners, old.all);
         // What one replica lost another may have kept, where nobody looked.
         bool kept = !several_ || !old.may_be_lost;
         if (saw && kept && sure(*newer)) return true;
