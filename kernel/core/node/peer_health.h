@@ -17,8 +17,10 @@ public:
     View datacentre(NodeId node) const override {
         if (const wire::RosterEntry* entry = members_.entry(node)) return entry->datacentre;
         // A member that has been down since before this node started may have no gossip entry here.
-        const Member* member = state_.agreed.ring.member(node);
-        return member == nullptr ? View{} : View(member->datacentre);
+        if (const Member* member = state_.agreed.ring.member(node)) return member->datacentre;
+        for (const port::FormerRing& former : state_.agreed.move.former)
+            if (const Member* member = former.ring.member(node)) return member->datacentre;
+        return {};
     }
     bool known(NodeId node) const override { return members_.entry(node) != nullptr; }
     std::uint64_t counters(NodeId node) const override {
