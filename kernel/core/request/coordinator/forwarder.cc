@@ -274,7 +274,8 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
             unchoose(*op);
             if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
             const auto code = static_cast<Code>(answer.fault.code);
-            const bool elsewhere = may_be_done_elsewhere(code) && !is_over_quota(context_.catalogue, *op, code);
+            const bool elsewhere = may_be_done_elsewhere(code) && answer.fault.reason != wire::Reason::quota_exceeded &&
+                                   !is_over_quota(context_.catalogue, *op, code);
             if (elsewhere && try_others(turn, *op)) return ops_.park(id);
         }
     }
