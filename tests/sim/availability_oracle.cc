@@ -64,7 +64,10 @@ public:
 
     void sent(Machine& from, NodeId to, const wire::Message& message) override {
         if (const wire::Fault* fault = fault_in(message)) {
-            if (static_cast<Code>(fault->code) == Code::overloaded) overloaded_at_[from.place()] = world_.agenda.now();
+            // A replica that may have lost its promises abstains until the cluster has recorded that.
+            const auto code = static_cast<Code>(fault->code);
+            const bool abstains = code == Code::unavailable && wire::get_if<serial::SerialVote>(message) != nullptr;
+            if (code == Code::overloaded || abstains) overloaded_at_[from.place()] = world_.agenda.now();
             const Machine* other = tables::EpochFence::held(*fault) ? machine_of(to) : nullptr;
             if (other != nullptr && other->up() && other->agreed().epoch() != from.agreed().epoch())
                 asked_to_wait_at_[&from] = world_.agenda.now();
@@ -390,7 +393,7 @@ private:
 
     ObservedWorld world_;
     AvailabilityCounts& counts_;
-    std::vector<Instant> overloaded_at_;  ///< When each machine last told another that it is overloaded.
+    std::vector<Instant> overloaded_at_;  ///< When each machine last said that it is overloaded or cannot vote.
     /// When each machine last rejected a message because the sender had another epoch.
     std::map<const Machine*, Instant> asked_to_wait_at_;
     std::list<Request> open_;
