@@ -170,6 +170,11 @@ void Cluster::strike(Epoch epoch) {
     std::vector<std::pair<std::size_t, std::size_t>> ways;
     switch (operator_.below(8)) {
         case 0:
+            // In memory, a write survives only if its replicas are rebuilt before the next one crashes.
+            if (!persistent_ && std::ranges::any_of(posts_, [](const auto& post) {
+                    return !post->machine->up() || post->machine->gaps_milli() != 0;
+                }))
+                return posts_[place]->machine->pause(length);
             return posts_[place]->machine->crash(static_cast<Loss>(operator_.below(3)));
         case 1:
             return posts_[place]->machine->pause(length);
