@@ -51,6 +51,8 @@ void ReadPhase::hear(const port::Turn& turn, NodeId from, const wire::ReadRespon
     const base::SlotId id = ops_.id_of(answer.ref);
     Operation* op = ops_.find(id);
     if (op == nullptr || op->stage() != Stage::reading) return;
+    // A new node at the address of a lost replica may respond, but its epoch is no reason to start over.
+    if (std::ranges::none_of(op->asks, [from](const ReplicaRequest& ask) { return ask.target.node == from; })) return;
     ops_.note_response_time(turn, *op, from, answer.waited);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
     op->retry.may_have_seen = op->retry.may_have_seen || answer.may_have_seen;

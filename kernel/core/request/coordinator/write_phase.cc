@@ -1,5 +1,7 @@
 #include "request/coordinator/write_phase.h"
 
+#include <algorithm>
+
 #include "request/coordinator/request_errors.h"
 
 namespace ashlar::request {
@@ -29,6 +31,8 @@ void WritePhase::confirm(const port::Turn& turn, Operation& op, Sequence sequenc
 void WritePhase::hear(const port::Turn& turn, NodeId from, const wire::WriteResponse& answer) {
     Operation* op = ops_.find(ops_.id_of(answer.ref));
     if (op == nullptr || !op->is_writing()) return;
+    // A new node at the address of a lost replica may respond, but its epoch is no reason to start over.
+    if (std::ranges::none_of(op->asks, [from](const ReplicaRequest& ask) { return ask.target.node == from; })) return;
     ops_.note_response_time(turn, *op, from, answer.waited);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
     LocalWriteResult written{answer.fault.none(), {}, answer.synced};
