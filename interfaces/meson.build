@@ -17,7 +17,7 @@ if not meson.is_subproject()
     'ashlar/conflict_resolver.h', 'ashlar/storage_engine.h', 'ashlar/revision.h', 'ashlar/fingerprint.h', subdir: 'ashlar')
   install_headers('kit/bytes.h', 'kit/clockwise.h', 'kit/context.h', 'kit/entry.h', 'kit/format.h', 'kit/hash.h', 'kit/resolve.h',
     'kit/invariant.h', 'kit/member_sites.h', 'kit/peer_table.h', 'kit/short_walk.h', 'kit/single_version.h', 'kit/testimony.h',
-    'kit/table_cursors.h', 'kit/text.h', 'kit/watched.h', subdir: 'kit')
+    'kit/entry_access.h', 'kit/serial_entry.h', 'kit/table_cursors.h', 'kit/text.h', 'kit/watched.h', subdir: 'kit')
   install_data('thrift/ashlar.thrift', 'thrift/ashlar_admin.thrift', 'one_symbol.map', install_dir: get_option('datadir') / 'ashlar')
   install_subdir('template', install_dir: get_option('datadir') / 'ashlar')
   # For a plugin's own build, with the same words as the dependency above.

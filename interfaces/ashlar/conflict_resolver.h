@@ -1,8 +1,12 @@
 // Contract of a conflict resolver: what a write makes of an entry, and how two entries become one.
 //
 // An entry is all that is stored under (table, key): versions and a causal context, in the canonical byte form of
-// kit/entry.h (equal entries are equal bytes), which names the resolver and the version of its format. The kernel and
-// the engines treat it as bytes. Pure and deterministic, any thread.
+// kit/entry.h (equal entries are equal bytes), which names the resolver and the version of its format. A resolver is
+// pure and deterministic, and may be called on any thread.
+//
+// The resolver decides which versions an entry keeps and what readers see, and only the resolver interprets a version's
+// value and `extra` bytes. The rest of that form is shared: the kernel and the storage engines read it, through
+// kit/entry_access.h alone. "What others read", at the end of this file, says what they rely on.
 //
 // Laws, proven by the contract suite for every resolver, for all well-formed entries a, b, c of one key:
 //   join(a, b) = join(b, a)    join(a, join(b, c)) = join(join(a, b), c)    join(a, a) = a
@@ -11,7 +15,9 @@
 // So a replica applies an incoming entry without reading first. The end of this file has the other laws.
 #pragma once
 
+#include <charconv>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "ashlar/host.h"
@@ -23,7 +29,8 @@ namespace ashlar {
 /// A bit of Descriptor::capabilities: the resolver keeps the law of expiries below, so its tables take touches.
 inline constexpr std::uint64_t prefers_later_expiry = 1u << 9;
 /// A bit of Descriptor::capabilities: the resolver's tables are serial. A leader orders the writes of each key and
-/// creates its entries, in the form of kit/serial_entry.h. Since revision 6.
+/// creates its entries, in the form of kit/serial_entry.h. That form has a fixed tag, so it serves only one resolver.
+/// Since revision 6.
 inline constexpr std::uint64_t ordered_by_leader = 1u << 10;
 
 /// One write as the coordinator orders it.
@@ -57,7 +64,9 @@ struct Version {
     WallTime wall;
     WallTime expires{0};
     RequestId request;
-    View value_kind = {};  ///< of a resolver whose values merge: "counter" and so on; lasts as long as the resolver
+    /// The resolver's name for the type of the value, such as "set". The kernel passes it to clients without
+    /// interpreting it. It must last as long as the resolver.
+    View value_kind = {};
 };
 
 /// An entry opened. Reused between calls: read() clears and refills it.
@@ -73,7 +82,8 @@ public:
     virtual ~ConflictResolver() = default;
 
     /// Whether update() must see the held entry for this change. False: the kernel may pass an empty `held`,
-    /// write what comes back, and leave the join to the engine.
+    /// write what comes back, and leave the join to the engine. With the capability applies_operations, a put is an
+    /// operation exactly if this is true for a change that has nothing but its value.
     virtual bool needs_held(const Change& change) const noexcept = 0;
 
     /// The entry to store and send to the other replicas. `held` may be empty where it is not needed, and is
@@ -92,6 +102,24 @@ public:
 
     /// Whether bytes from a peer or a file are a well-formed, canonical entry of this resolver. Bounded work.
     virtual Result<void> check(View entry) const noexcept = 0;
+
+    // The methods below exist since revision 7, and concern only resolvers with the capability applies_operations. Each
+    // receives a value that read() has shown. Modules of earlier revisions lack them
+    // (kernel/host/plugins/earlier_resolver.h), so add methods only at the end.
+
+    /// Whether operations only add to this value, as increments do, so that applying one late cannot undo a later
+    /// write. If not, the kernel rejects a retried operation when it cannot tell whether the first attempt was applied.
+    virtual bool only_accumulates(const Version& /*value*/) const noexcept { return false; }
+
+    /// Returns the number that the response to an operation reports for this value, if there is one. The default is the
+    /// rule of earlier revisions: the decimal number in a value of the kind "counter".
+    virtual std::optional<std::int64_t> reported_sum(const Version& value) const noexcept {
+        if (value.value_kind != "counter") return std::nullopt;
+        std::int64_t sum = 0;
+        const char* end = value.value.data() + value.value.size();
+        if (std::from_chars(value.value.data(), end, sum).ptr != end) return std::nullopt;
+        return sum;
+    }
 };
 
 }  // namespace ashlar
@@ -124,3 +152,19 @@ public:
 // Values. A resolver may refuse values that it can make nothing of, with invalid_request; nothing is stored then.
 //
 // Formats. An entry of a later format of the same resolver is refused as `unsupported`, anything else as `corrupt`.
+//
+// What others read. The kernel and the engines read the following from an entry without asking its resolver, and the
+// contract suite checks that the resolver agrees with them.
+//
+// - The tag and the format. The tag must be kit::resolver_tag of the plugin's name, because it selects the resolver for
+//   merging. Nodes tell each other the format of the entry that update() creates for a remove on an empty `held`.
+// - The causal context, to count its actors and to recognise a write that has seen the whole entry.
+// - The dot, the kind, the request ID and the value of each version, to recognise retries and to count keys and bytes.
+//   read() must show no value unless one of the stored versions is a value that has not expired.
+// - The timestamps and the expiries, to know when Merkle trees change and when compaction would free space. settle()
+//   must turn a value into a tombstone at its expiry, and must not change the entry between expiries. It must purge an
+//   entry without values exactly if keep.forget_before is later than kit::EntrySummary::end.
+//
+// The kernel also changes entries in three ways. It stores request records in front of an entry, which a resolver never
+// receives. It extends expiries, as described above. And it turns the second copy of a write that was applied twice
+// into a tombstone with the same `extra` bytes (kit::with_tombstones), unless check() rejects the result.

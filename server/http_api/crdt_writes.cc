@@ -13,12 +13,7 @@ Result<void> check_crdt_writes(const node::Metadata& metadata, const port::User&
     if (table == nullptr || !table->resolver.has_operations() ||
         !metadata.guard.allows(user, kit::right::write, table->table))
         return {};
-    // A resolver needs the stored entry for a write without a context only if the value is an operation.
-    const auto is_operation = [table](const port::Item& item) {
-        Change change;
-        change.value = item.value;
-        return table->resolver.resolver->needs_held(change);
-    };
+    const auto is_operation = [table](const port::Item& item) { return table->resolver.is_operation(item.value); };
     if (asked.call == port::Call::put ? is_operation(asked.item) : std::ranges::any_of(asked.items, is_operation))
         return fail(Code::invalid_request,
                     "a value is an encoded CRDT operation, which the HTTP API does not support because a retry could "

@@ -171,7 +171,7 @@ RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& 
     }
     const auto served = [&](const port::Table& table, const Consistency& level) {
         ring::Placement& placement = *catalogue.at(table.id).placement;
-        const bool needs_replica = (catalogue.at(table.id).resolver.capabilities & per_key_counters) != 0;
+        const bool needs_replica = catalogue.at(table.id).resolver.counts_per_key();
         const auto [at, is_new] =
             known.try_emplace({&placement, level.level, level.count, table.owners_only, needs_replica});
         if (is_new)

@@ -1,4 +1,4 @@
-"""Checks that layers.py and include_cycles.py report what they are meant to find."""
+"""Checks that layers.py, include_cycles.py and entry_access.py report what they are meant to find."""
 import pathlib
 import shutil
 import subprocess
@@ -6,6 +6,7 @@ import sys
 import tempfile
 import unittest
 
+from entry_access import violations
 from include_cycles import cycles, graph_of
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -31,6 +32,25 @@ class Structure(unittest.TestCase):
         self.write("clients/cli/c/three.cc", '"leaf.h"')
         self.assertEqual(self.found(), [["clients/cli/a/one.h includes b/two.h", "clients/cli/b/two.h includes ../c/three.h",
                                          "clients/cli/c/three.cc includes leaf.h"]])
+
+    def test_decoding_an_entry_or_comparing_its_kind_is_found_outside_the_resolvers(self) -> None:
+        shutil.copytree(HERE.parents[1] / "interfaces/kit", self.root / "interfaces/kit")
+        for name, code, is_found in (
+                ("kernel/core/a.cc", "kit::EntryWalk walk(entry);", True),
+                ("kernel/core/a.cc", "kit::summary_of(kit::without_records(entry), now);  // not kit::EntryWalk", False),
+                ("kernel/core/a.cc", 'if (versions.front().value_kind != "counter") return;', True),
+                ("server/a.h", 'return "set" == versions[0].value_kind;', True),
+                ("server/a.h", "writer.blob(version.value_kind);", False),
+                ("plugins/storage_engine/lsm/a.cc", "return kit::tag_of(entry) == kit::serial_head.tag;", True),
+                ("plugins/storage_engine/lsm/a.cc", "kit::open_serial(entry);", True),
+                ("kernel/features/serial/a.cc", "kit::open_serial(entry);", False),
+                ("kernel/features/serial/a.cc", "kit::open_entry(entry);", True),
+                ("plugins/conflict_resolver/own/a.cc", "kit::open_entry(entry);", False)):
+            with self.subTest(name=name, code=code):
+                self.write(name)
+                (self.root / name).write_text(code)
+                self.assertEqual(len(violations(self.root)), int(is_found))
+            (self.root / name).unlink()
 
     def test_a_directory_and_its_subdirectory_form_a_cycle(self) -> None:
         self.write("kernel/host/top.h", '"host/os/clock.h"')

@@ -36,6 +36,10 @@ public:
     }
     Result<Bytes> settle(View entry, const Keep& keep) const noexcept override { return resolver_.settle(entry, keep); }
     Result<void> check(View entry) const noexcept override { return resolver_.check(entry); }
+    bool only_accumulates(const Version& value) const noexcept override { return resolver_.only_accumulates(value); }
+    std::optional<std::int64_t> reported_sum(const Version& value) const noexcept override {
+        return resolver_.reported_sum(value);
+    }
 
 private:
     /// Injected bug: drops the versions in which a CRDT counter stores the summed increments of its inactive writers.

@@ -516,6 +516,7 @@ private:
     std::unique_ptr<BentPartitioner> dealing_;
     Made<FailureDetector> detector_;
     Made<ConflictResolver> resolver_, serial_;
+    std::unique_ptr<ConflictResolver> earlier_resolver_;  ///< adapts a module of an earlier revision
     std::unique_ptr<BentResolver> making_;
     std::unique_ptr<Joiner> joiner_;
     std::unique_ptr<Joiner> summing_;

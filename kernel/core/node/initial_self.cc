@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 #include "member/compatibility.h"
 #include "node/address_book.h"
 
@@ -17,7 +17,7 @@ std::uint8_t format_of(const ConflictResolver& resolver) {
     removal.dot = Dot{Actor{NodeId{1}, 1, 0}, 1};
     removal.wall = WallTime{1};
     const auto entry = resolver.update({}, removal);
-    return entry ? kit::EntryWalk(*entry).head().format : std::uint8_t{0};
+    return entry ? kit::format_of(*entry) : std::uint8_t{0};
 }
 
 }  // namespace

@@ -63,9 +63,8 @@ void EngineMaintenance::purge_tombstones(const port::Turn& turn) {
     if (!now) return;
     for (const port::Table& table : catalogue_.tables()) {
         const tables::LoadedResolver* resolver = catalogue_.resolver(table.resolver);
-        if (resolver == nullptr) continue;
-        const auto before =
-            forget_before(*catalogue_.ring(), catalogue_.self(), resolver->capabilities, *now, limits_.tombstone_grace);
+        if (resolver == nullptr || !resolver->allows_purging()) continue;
+        const auto before = forget_before(*catalogue_.ring(), catalogue_.self(), *now, limits_.tombstone_grace);
         if (!before) continue;
         if (engine_.may_hold(table.id)) catalogue_.want_purge(table.id, *before);
         Retirement retirement;

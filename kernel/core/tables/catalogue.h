@@ -19,22 +19,12 @@
 #include "ring/key_groups.h"
 #include "ring/partition_loads.h"
 #include "ring/placement.h"
-#include "tables/deduplicating_resolver.h"
+#include "tables/loaded_resolver.h"
 #include "tables/missing_ranges.h"
 #include "tables/replica_orders.h"
 #include "tables/table_usage.h"
 
 namespace ashlar::tables {
-
-struct LoadedResolver {
-    std::shared_ptr<const DeduplicatingResolver> resolver;
-    std::uint64_t capabilities = 0;
-    std::uint32_t tag = 0;
-    bool stamps_decide() const { return (capabilities & merges_blind_writes) != 0; }
-    bool has_operations() const { return (capabilities & applies_operations) != 0; }
-    bool takes_touches() const { return (capabilities & prefers_later_expiry) != 0; }
-    bool is_serial() const { return (capabilities & ordered_by_leader) != 0; }
-};
 
 struct ServedTable {
     const port::Table* table = nullptr;

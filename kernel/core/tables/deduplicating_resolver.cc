@@ -1,11 +1,10 @@
 #include "tables/deduplicating_resolver.h"
 
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <vector>
 
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 
 namespace ashlar::tables {
 namespace {
@@ -16,8 +15,7 @@ Error malformed_records() {
 
 /// Whether the request that created `version` also created another version that has since been replaced. `held` has the
 /// sorted hashes of the dots that the entry still stores.
-bool is_duplicate(const kit::StoredVersion& version, const RequestRecords& records,
-                  const std::vector<std::uint64_t>& held) {
+bool is_duplicate(const Version& version, const RequestRecords& records, const std::vector<std::uint64_t>& held) {
     if (version.kind != VersionKind::value || !version.request.given()) return false;
     const std::uint64_t fingerprint = fingerprint_of(version.request, false, version.value);
     for (std::size_t i = 0; i < records.size(); ++i)
@@ -35,51 +33,32 @@ struct MadeEntry {
 
 MadeEntry look_through(View plain, const Change& change) {
     MadeEntry out;
-    kit::EntryWalk walk(plain);
-    for (kit::StoredVersion version; walk.next(version); ++out.versions) {
+    kit::for_each_version(plain, [&](const Version& version) {
+        ++out.versions;
         if (version.kind == VersionKind::value) ++out.values;
         if (version.dot.actor == change.dot.actor && version.request == change.request) out.dot = version.dot;
-    }
+    });
     return out;
-}
-
-void move_view(View& view, View from, View to) {
-    const std::less_equal<const char*> at_most;
-    if (!view.empty() && at_most(from.data(), view.data()) &&
-        at_most(view.data() + view.size(), from.data() + from.size()))
-        view = to.substr(static_cast<std::size_t>(view.data() - from.data()), view.size());
-}
-
-/// Redirects the views of a reading from `copy` to `original`, which has the same versions and lives longer.
-void move_views(Reading& reading, View copy, View original) {
-    kit::EntryWalk copied(copy), lasting(original);
-    for (kit::StoredVersion from, to; copied.next(from) && lasting.next(to);) {
-        for (Version& version : reading.versions) {
-            move_view(version.value, from.value, to.value);
-            move_view(version.value, from.extra, to.extra);
-        }
-    }
 }
 
 }  // namespace
 
 Bytes DeduplicatingResolver::without_duplicates(const RequestRecords& records, View plain) const {
-    if (records.size() == 0 || kit::EntryWalk(plain).left() < 2) return {};
-    std::optional<kit::EntryParts> parts = kit::open_entry(plain);
-    if (!parts) return {};
+    const std::uint64_t versions = records.size() == 0 ? 0 : kit::version_count(plain);
+    if (versions < 2) return {};
     std::vector<std::uint64_t> held;
-    held.reserve(parts->versions.size());
-    for (const kit::StoredVersion& version : parts->versions) held.push_back(RequestRecord::hash_of(version.dot));
+    held.reserve(versions);
+    const auto note_dot = [&](const Version& version) { held.push_back(RequestRecord::hash_of(version.dot)); };
+    if (!kit::for_each_version(plain, note_dot)) return {};
     std::ranges::sort(held);
-    std::size_t duplicates = 0;
-    for (kit::StoredVersion& version : parts->versions) {
-        if (!is_duplicate(version, records, held)) continue;
-        version = kit::StoredVersion{version.dot, VersionKind::removed, version.wall, {}, {}, version.extra, {}};
-        ++duplicates;
-    }
+    std::vector<Dot> duplicates;  // They are sorted, like the versions.
+    kit::for_each_version(plain, [&](const Version& version) {
+        if (is_duplicate(version, records, held)) duplicates.push_back(version.dot);
+    });
     // Two retried writes can make every version look like a duplicate. All are then kept, or the key would be lost.
-    if (duplicates == 0 || duplicates == parts->versions.size()) return {};
-    Bytes out = kit::write_entry(parts->head, parts->context, parts->versions);
+    if (duplicates.empty() || duplicates.size() == versions) return {};
+    Bytes out = kit::with_tombstones(
+        plain, [&](const Dot& dot) { return std::binary_search(duplicates.begin(), duplicates.end(), dot); });
     // The tombstones keep their versions' plugin-specific bytes. If the plugin rejects that entry, the duplicates stay.
     return plugin_.check(out) ? out : Bytes();
 }
@@ -126,7 +105,7 @@ Result<void> DeduplicatingResolver::read(View entry, WallTime now, Reading& read
     const Bytes cleared = without_duplicates(records, records.plain());
     if (cleared.empty()) return opened;
     opened = plugin_.read(cleared, now, reading);
-    move_views(reading, cleared, records.plain());
+    kit::redirect_values(reading, cleared, records.plain());
     return opened;
 }
 

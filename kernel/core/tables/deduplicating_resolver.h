@@ -36,6 +36,10 @@ public:
     Result<void> read(View entry, WallTime now, Reading& reading) const noexcept override;
     Result<Bytes> settle(View entry, const Keep& keep) const noexcept override;
     Result<void> check(View entry) const noexcept override;
+    bool only_accumulates(const Version& value) const noexcept override { return plugin_.only_accumulates(value); }
+    std::optional<std::int64_t> reported_sum(const Version& value) const noexcept override {
+        return plugin_.reported_sum(value);
+    }
 
 private:
     /// Returns the entry `plain` with each duplicate replaced by a tombstone, or no bytes if it has no duplicate.

@@ -16,8 +16,13 @@ public:
     Result<void> check(const port::Turn& turn, const ServedTable& table, View entry);
     Result<void> check(const port::Turn& turn, TableId table, View entry);
 
-    /// Returns the entry that the last check() decoded. It is valid only under last-write-wins.
-    Reading& reading() { return reading_; }
+    /// Decodes the entry that check() has just accepted, unless check() has already done so. Returns nullptr if that
+    /// fails. The result is valid until the next call.
+    const Reading* read_checked(const port::Turn& turn, const ServedTable& table, View entry) {
+        const LoadedResolver& resolver = table.resolver;
+        if (!resolver.stamps_decide() && !resolver.resolver->read(entry, turn.now.wall, reading_)) return nullptr;
+        return &reading_;
+    }
 
 private:
     Catalogue& catalogue_;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 
 namespace ashlar::tables {
 namespace {
@@ -29,12 +29,12 @@ bool PastActors::has_many_actors(const Place& partition, View entry) {
     const std::uint64_t most = limits_.context_actors;
     if (kit::actors_in(entry) <= most || changes_.state().agreed.ring_epoch() != epoch_) return false;
     const std::uint64_t from = named_from_.value;
-    const kit::EntryWalk walk(kit::without_records(entry));
-    kit::Reader in(walk.context());
+    const View context = kit::context_in(entry);
+    kit::Reader in(context);
     std::uint64_t older = 0, present = 0;
     for (kit::ContextCursor at(in); at.next();)
         if (at.actor().node.value != 0) ++(at.actor().slice < from ? older : present);
-    if (older == 0 || kit::past_of(walk.context()) >= from) {
+    if (older == 0 || kit::past_of(context) >= from) {
         wants_cut_ = wants_cut_ || present > most / 2;
         return false;
     }

@@ -1,16 +1,16 @@
 #include "tables/table_usage.h"
 
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 #include "kit/text.h"
 
 namespace ashlar::tables {
 
 std::uint64_t counted_bytes_in(View entry, WallTime now) {
     std::uint64_t bytes = 0;
-    kit::EntryWalk walk(kit::without_records(entry));
-    for (kit::StoredVersion version; walk.next(version);)
+    kit::for_each_version(entry, [&](const Version& version) {
         if (version.kind == VersionKind::value && (version.expires.us == 0 || version.expires > now))
             bytes += counted_bytes(version.value);
+    });
     return bytes;
 }
 

@@ -60,6 +60,8 @@ Result<void> PluginSet::make_policies() {
     for (const std::string& name : setup_.resolvers) {
         auto resolver = make_one<ConflictResolver>(PluginKind::conflict_resolver, name, nullptr);
         if (!resolver) return resolver.error();
+        if (EarlierResolver::is_needed(**setup_.registry.find(PluginKind::conflict_resolver, name)))
+            earlier_resolvers_[name] = std::make_unique<EarlierResolver>(**resolver);
         resolvers_.emplace(name, std::move(*resolver));
     }
     return {};
@@ -112,7 +114,8 @@ void PluginSet::fill(node::Parts& parts) const {
                                    cluster_settings(setup_, PluginKind::replicator, name)};
     parts.detector = detector_->get();
     for (const auto& [name, resolver] : resolvers_) {
-        parts.resolvers[name] = resolver.get();
+        const auto earlier = earlier_resolvers_.find(name);
+        parts.resolvers[name] = earlier != earlier_resolvers_.end() ? earlier->second.get() : resolver.get();
         parts.resolver_capabilities[name] = (*setup_.registry.find(PluginKind::conflict_resolver, name))->capabilities;
     }
     parts.engine = &engine();

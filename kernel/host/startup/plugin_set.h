@@ -17,6 +17,7 @@
 #include "ashlar/replicator.h"
 #include "ashlar/storage_engine.h"
 #include "host/plugins/earlier_engine.h"
+#include "host/plugins/earlier_resolver.h"
 #include "host/plugins/plugin_instance.h"
 #include "host/plugins/serialised_replicator.h"
 #include "host/startup/setup.h"
@@ -59,6 +60,7 @@ private:
     std::map<std::string, std::unique_ptr<SerialisedReplicator>> serialised_;  ///< what the node calls, by name
     std::optional<PluginInstance<FailureDetector>> detector_;
     std::map<std::string, PluginInstance<ConflictResolver>> resolvers_;
+    std::map<std::string, std::unique_ptr<EarlierResolver>> earlier_resolvers_;  ///< Only for those that need one.
     std::unique_ptr<node::EntryJoiner> joiner_;
     std::optional<PluginInstance<StorageEngine>> engine_;
     std::unique_ptr<EarlierEngine> earlier_;  ///< before an engine that was built for an earlier release

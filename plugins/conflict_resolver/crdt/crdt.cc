@@ -158,4 +158,8 @@ Result<void> Crdt::check(View entry) const noexcept {
     return {};
 }
 
+bool Crdt::only_accumulates(const Version& value) const noexcept {
+    return value.value_kind == word_of(Facet::counter);
+}
+
 }  // namespace ashlar::crdt

@@ -41,6 +41,8 @@ public:
     Result<void> read(View entry, WallTime now, Reading& reading) const noexcept override;
     Result<Bytes> settle(View entry, const Keep& keep) const noexcept override;
     Result<void> check(View entry) const noexcept override;
+    /// Only a counter does, because sets, registers and maps also have operations that remove or replace.
+    bool only_accumulates(const Version& value) const noexcept override;
 
 private:
     Error kinds_told(View held, const State& state, WallTime now) const;

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "kit/entry.h"
-#include "kit/serial_entry.h"
+#include "kit/entry_access.h"
 
 namespace ashlar::lsm {
 namespace {
@@ -23,16 +22,8 @@ Result<Bytes> final_form(const Joiner& joiner, TableId table, View entry) {
 }
 
 Lifetime limited_lifetime(const Joiner& joiner, TableId table, View entry, WallTime now) {
-    if (kit::tag_of(entry) == kit::serial_head.tag)
-        if (const auto serial = kit::open_serial(entry)) return lifetime(serial->is_over(now), serial->last_time());
-    WallTime end{0};
-    bool has_value = false;
-    kit::EntryWalk walk(kit::without_records(entry));
-    for (kit::StoredVersion version; walk.next(version);) {
-        has_value = has_value || version.kind == VersionKind::value;
-        end = std::max(end, version.kind == VersionKind::removed ? version.wall : version.expires);
-    }
-    if (walk.ok()) return lifetime(!has_value, end);
+    if (const kit::EntrySummary summary = kit::summary_of(entry, now); summary.is_well_formed)
+        return lifetime(summary.values == 0, summary.end);
     const auto today = joiner.settle(table, entry, Keep{now, end_of_time});
     return lifetime(today && today->empty(), WallTime{0});
 }

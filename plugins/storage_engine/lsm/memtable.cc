@@ -5,7 +5,7 @@
 #include <cstring>
 #include <new>
 
-#include "kit/single_version.h"
+#include "kit/entry_access.h"
 
 namespace ashlar::lsm {
 
@@ -117,8 +117,7 @@ Memtable::Node* Memtable::claim(const EntryKey& key) {
 
 Memtable::Held* Memtable::make(Sequence sequence, View entry, bool whole) {
     char* room = arena_.take(sizeof(Held) + entry.size());
-    const kit::SingleVersion single(kit::without_records(entry));
-    const bool lives = single.ok() ? single.is_value() : kit::has_value(entry);
+    const bool lives = kit::stores_value(entry);
     Held* held = new (room) Held{sequence, nullptr, static_cast<std::uint32_t>(entry.size()), whole, lives};
     std::memcpy(room + sizeof(Held), entry.data(), entry.size());
     return held;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 
 namespace ashlar::memory {
 
@@ -11,7 +11,7 @@ void Content::set(ItemRef item) {
     if (ItemRef old = tree.find(item->at()); old) leave(*old);
     ++entries;
     bytes += item->cost();
-    table_sizes[item->table] += TableSize{kit::has_value(item->entry) ? 1u : 0u, item->cost()};
+    table_sizes[item->table] += TableSize{kit::stores_value(item->entry) ? 1u : 0u, item->cost()};
     tree = tree.with(std::move(item));
 }
 
@@ -26,7 +26,7 @@ void Content::leave(const Item& item) {
     --entries;
     bytes -= item.cost();
     TableSize& held = table_sizes[item.table];
-    held.keys -= kit::has_value(item.entry) ? 1 : 0;
+    held.keys -= kit::stores_value(item.entry) ? 1 : 0;
     held.bytes -= item.cost();
 }
 

@@ -1,9 +1,7 @@
 #include "repair/hash_tree/entry_timeline.h"
 
-#include <algorithm>
-
+#include "kit/entry_access.h"
 #include "kit/invariant.h"
-#include "kit/serial_entry.h"
 #include "tables/table_usage.h"
 
 namespace ashlar::repair {
@@ -15,43 +13,25 @@ Content content_of(View key, View settled, WallTime now) {
     if (settled.empty()) return content;
     content.sum = hash_of(key, settled);
     content.keys = 1;
-    // In a serial table, an expired value stays stored, but counts as a tombstone until it is purged.
-    if (const auto serial = kit::tag_of(settled) == kit::serial_head.tag ? kit::open_serial(settled) : std::nullopt) {
-        if (serial->is_over(now)) {
-            content.forgotten = serial->last_time();
-            content.tombstones = 1;
-            return content;
-        }
-        if (serial->expires.us != 0) content.expires = serial->expires;
-        content.bytes = key.size() + tables::counted_bytes(serial->value);
+    const kit::EntrySummary summary = kit::summary_of(settled, now);
+    if (summary.values == 0) {
+        content.forgotten = summary.end;
+        content.tombstones = 1;
         return content;
     }
-    WallTime newest{0};  // The entry is purged as a whole, once its newest tombstone can be purged.
-    kit::EntryWalk walk(kit::without_records(settled));
-    for (kit::StoredVersion version; walk.next(version);) {
-        if (version.kind == VersionKind::value) content.bytes += tables::counted_bytes(version.value);
-        if (version.kind == VersionKind::value && version.expires > now)
-            content.expires = std::min(content.expires, version.expires);
-        if (version.kind != VersionKind::value)
-            newest = std::max(newest, version.kind == VersionKind::removed ? version.wall : version.expires);
-    }
-    if (content.bytes != 0) {
-        content.bytes += key.size();
-    } else {
-        content.forgotten = newest;
-        content.tombstones = 1;
-    }
+    if (summary.next_expiry.us != 0) content.expires = summary.next_expiry;
+    content.bytes = key.size() + summary.value_bytes + summary.values * tables::value_overhead_bytes;
     return content;
 }
 
-/// Whether a stored entry holds any value, expired or not. Entries of serial tables are ignored, and so are values with
-/// negative times, which only a faulty peer can send.
+/// Whether a stored entry holds any value, expired or not. Values with negative times are ignored, because only a
+/// faulty peer can send them.
 bool has_value_at_time_zero(View entry) {
-    if (kit::tag_of(entry) == kit::serial_head.tag) return false;
-    kit::EntryWalk walk(kit::without_records(entry));
-    for (kit::StoredVersion version; walk.next(version);)
-        if (version.kind == VersionKind::value && version.wall.us >= 0 && version.expires.us >= 0) return true;
-    return false;
+    bool found = false;
+    kit::for_each_version(entry, [&](const Version& version) {
+        found = found || (version.kind == VersionKind::value && version.wall.us >= 0 && version.expires.us >= 0);
+    });
+    return found;
 }
 
 }  // namespace

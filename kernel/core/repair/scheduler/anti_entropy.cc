@@ -38,7 +38,7 @@ std::vector<ComparedTable> compared_tables(const tables::Catalogue& catalogue) {
     for (const port::Table& table : catalogue.tables()) {
         const tables::LoadedResolver* resolver = catalogue.resolver(table.resolver);
         if (resolver == nullptr) continue;
-        out.push_back(ComparedTable{table.id, (resolver->capabilities & per_key_counters) == 0});
+        out.push_back(ComparedTable{table.id, resolver->allows_purging()});
     }
     return out;
 }

@@ -34,7 +34,7 @@ namespace ashlar::repair {
 /// A table whose replicas are compared.
 struct ComparedTable {
     TableId id;
-    bool forgets = false;  ///< The table's resolver allows tombstones to be purged (repair/tombstones/purge_rule.h).
+    bool forgets = false;  ///< The table's resolver allows tombstones to be purged.
 };
 
 class AntiEntropy {

@@ -98,7 +98,8 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     const tables::ServedTable* model = catalogue_.find("default");
     if (table.resolver.empty()) table.resolver = defaults_.resolver;
     table.engine = defaults_.engine;  // Only earlier releases read this field.
-    if (catalogue_.is_serial(table)) {
+    const bool is_serial = catalogue_.is_serial(table);
+    if (is_serial) {
         for (Consistency* level : {&table.read, &table.write})
             if (level->level == Level::table_default) *level = Consistency{Level::quorum, 0};
         if (!engine_is_persistent_)
@@ -110,7 +111,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     auto stored = ring::without_zero_counts(table.replication);
     if (!stored) return stored.error();
     table.replication = std::move(*stored);
-    if (auto good = ring::check_table(table, catalogue_.is_serial(table)); !good) return good.error();
+    if (auto good = ring::check_table(table, is_serial); !good) return good.error();
     if (const ring::Separator separator = ring::separator_of(table.group_by)) {
         if (catalogue_.keeps_order())
             return fail(Code::invalid_request,

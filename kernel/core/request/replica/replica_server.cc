@@ -3,9 +3,8 @@
 #include <algorithm>
 
 #include "kit/checksum.h"
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 #include "kit/hash.h"
-#include "kit/single_version.h"
 #include "kit/text.h"
 #include "tables/replica_selection.h"
 #include "wire/frame.h"
@@ -19,15 +18,6 @@ Result<void> check_travels(std::uint64_t bytes) {
     return fail(Code::invalid_request, kit::text("the key and its siblings exceed the ", wire::entry_bytes_max,
                                                  " bytes that can be sent between nodes: read the key directly from a "
                                                  "replica at consistency level one, and resolve its siblings"));
-}
-
-/// Whether any version in the entry has a request ID. Most have none, and this is cheaper than decoding the entry.
-bool has_request_ids(View entry) {
-    if (const kit::SingleVersion single(kit::without_records(entry)); single.ok()) return single.names_request();
-    kit::EntryWalk walk(kit::without_records(entry));
-    for (kit::StoredVersion version; walk.next(version);)
-        if (version.request.given()) return true;
-    return false;
 }
 
 }  // namespace
@@ -130,17 +120,16 @@ void ReplicaServer::keep(const port::Turn& turn, const tables::ServedTable& tabl
 /// Remembers the request IDs in the entry, so that this node recognises a retry (request/versions/recent_requests.h).
 void ReplicaServer::remember_request_ids(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key,
                                          View entry) {
-    const tables::LoadedResolver& resolver = table.resolver;
     // A CRDT operation is retried only at its coordinator. The other writes of such a table have request records.
-    if ((resolver.has_operations() && !kit::has_records(entry)) || !has_request_ids(entry)) return;
-    // Under last-write-wins, EntryCheck has already decoded the entry.
-    Reading& reading = entries_.reading();
-    if (!resolver.stamps_decide() && !resolver.resolver->read(entry, turn.now.wall, reading)) return;
-    for (const Version& version : reading.versions) {
+    const bool needs_record = table.resolver.has_operations();
+    if ((needs_record && !kit::has_records(entry)) || !kit::stores_request_id(entry)) return;
+    const Reading* reading = entries_.read_checked(turn, table, entry);
+    if (reading == nullptr) return;
+    for (const Version& version : reading->versions) {
         const bool is_value = version.kind == VersionKind::value;
         const bool has_expired = !is_value && version.expires.us != 0;
         if (!version.request.given() || is_drawn(version.request) || has_expired) continue;
-        if (resolver.has_operations() &&
+        if (needs_record &&
             !tables::RequestRecords(entry).has(tables::fingerprint_of(version.request, !is_value, version.value)))
             continue;
         const std::uint64_t what = is_value ? kit::hash64(version.value) : RecentRequests::removal;
