@@ -20,6 +20,19 @@ void add_bad_blocks(const Version& version, const Table& table, std::vector<BadB
             out.push_back(BadBlock{table.name(), fault.offset, fault.tokens, fault.cause});
 }
 
+void add_divided_entries(const RangeTombstone& range_tombstone, const Memtable& memtable, const Moment& moment,
+                         std::vector<Write>& out) {
+    if (range_tombstone.sequence <= memtable.first()) return;
+    const RangeTombstones& hidden = *moment.version->range_tombstones;
+    const Token last = range_tombstone.tokens.last;
+    const Memtable::Node* node = memtable.at_or_after({range_tombstone.tokens.first, range_tombstone.table, {}}, last);
+    for (; node != nullptr && Memtable::key_of(node).token <= last; node = memtable.after(node, last)) {
+        const Memtable::Held* earlier = Memtable::visible(node, range_tombstone.sequence - 1, hidden);
+        const Memtable::Held* newest = Memtable::visible(node, moment.as_of, hidden);
+        if (earlier != nullptr && newest != earlier) out.push_back({Memtable::key_of(node), newest->entry()});
+    }
+}
+
 }  // namespace
 
 std::vector<BadBlock> bad_blocks_of(const Version& version) {
@@ -92,6 +105,13 @@ Result<std::vector<RangeTombstone>> range_tombstones_for(const Version& version,
             if (file->facts().oldest <= newest && newest < file->facts().through && conceals(own, *file))
                 out.push_back(own);
         }
+    return out;
+}
+
+std::vector<Write> entries_divided_by(const RangeTombstone& range_tombstone, const Moment& moment) {
+    std::vector<Write> out;
+    for (const MemtablePtr& frozen : moment.version->frozen) add_divided_entries(range_tombstone, *frozen, moment, out);
+    add_divided_entries(range_tombstone, *moment.active, moment, out);
     return out;
 }
 

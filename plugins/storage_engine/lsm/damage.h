@@ -19,7 +19,8 @@ std::vector<BadBlock> bad_blocks_of(const Version& version);
 /// Lets the damaged files be written anew whose bad blocks have all been hidden.
 void forgive_deleted(const Version& version);
 
-/// Blocks side by side become one range tombstone: every read looks at each, and of a file that was cut there are thousands.
+/// Blocks side by side become one range tombstone: every read looks at each, and of a file that was cut there are
+/// thousands.
 void add_range_tombstone(std::vector<RangeTombstone>& range_tombstones, const RangeTombstone& range_tombstone);
 
 /// The file a bad block stands in; not_found: none of the version.
@@ -33,5 +34,10 @@ TableId table_of_block(const Version& version, const BadBlock& bad);
 /// them gets a range tombstone of its own. Fails as StorageEngine::give_up says.
 Result<std::vector<RangeTombstone>> range_tombstones_for(const Version& version, const Table& table,
                                                          const BadBlock& bad, const PurgePermits& permits);
+
+/// Returns the entries of the memtables that a new range tombstone would divide: each was joined from writes before and
+/// after the tombstone's sequence. Such an entry stays visible as a whole, but a replay of the commit log would drop
+/// its earlier writes. The result points into the memtables of `moment`.
+std::vector<Write> entries_divided_by(const RangeTombstone& range_tombstone, const Moment& moment);
 
 }  // namespace ashlar::lsm

@@ -180,6 +180,12 @@ Result<void> Lsm::give_up(const BadBlock& bad) noexcept {
     // To conceal what that writes as well would take all that was written until it began.
     if (std::ranges::any_of(*range_tombstones, [this](const RangeTombstone& h) { return maintenance_->rewrites(h); }))
         return fail(Code::overloaded, kit::text("data older than ", bad.file, " is being rewritten"));
+    // What stays visible must also survive a restart, because the node will not fetch it again. Hiding these entries
+    // instead could delete the only copy of their latest writes, so they are logged once more.
+    const Moment moment = s.moment();
+    for (const RangeTombstone& h : *range_tombstones)
+        for (const Write& write : entries_divided_by(h, moment))
+            if (auto logged = apply({&write, 1}); !logged) return fail(Code::overloaded, logged.error().detail);
     for (const RangeTombstone& h : *range_tombstones) add_range_tombstone(s.retired.range_tombstones, h);
     s.publish_range_tombstones();
     forgive_deleted(*s.version);
