@@ -5,7 +5,6 @@
 #include "advice.h"
 #include "kit/text.h"
 #include "names.h"
-#include "transient_error.h"
 
 namespace ashlar::lsm {
 namespace {
@@ -35,8 +34,6 @@ public:
 
     const BlockIndex& index() const { return index_; }
     const std::optional<std::set<TableId>>& tables() const { return tables_; }
-    /// Whether the disk still serves this file at all.
-    bool responds() const { return read_footer().has_value(); }
 
     Result<Bytes> read_data(std::size_t i) {
         const BlockPlace place = index_.place(i);
@@ -150,11 +147,8 @@ private:
     Result<void> enter_file() {
         file_.emplace(reading_, *files_[next_file_++]);
         block_ = ~std::size_t{0};
-        if (auto done = file_->open(); !done) {
-            // An error of the disk may pass, and nothing shows that it concerns this file alone.
-            if (done.error().code != Code::corrupt) return done;
+        if (auto done = file_->open(); !done)
             return pass_damage({facts().first.token, facts().last.token}, done.error());
-        }
         block_ = file_->index().find(start_.view());
         return {};
     }
@@ -168,7 +162,6 @@ private:
         if (raw && items_.load(raw_)) return {};
         items_ = {};
         const Error error = raw ? file_->bad_at(file_->index().place(i).offset, "malformed block") : raw.error();
-        if (error.code != Code::corrupt && (is_transient(error) || !file_->responds())) return error;
         return pass_damage({first_token(i), file_->index().last_token(i)}, error);
     }
 
@@ -178,7 +171,10 @@ private:
                 return facts().through < h.sequence && h.tokens.holds(tokens.first) && h.tokens.holds(tokens.last);
             });
         };
-        if (is_hidden(table_) || reading_.accepts_damage({facts(), tokens, file_->tables(), error})) return {};
+        if (is_hidden(table_)) return {};
+        // After an I/O error the data may still be intact, so only bytes that were read and are wrong count as damage.
+        if (error.code == Code::corrupt && reading_.accepts_damage({facts(), tokens, file_->tables(), error}))
+            return {};
         return error;
     }
 

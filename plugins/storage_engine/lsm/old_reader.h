@@ -11,7 +11,7 @@
 
 namespace ashlar::lsm {
 
-/// A block or a whole file that could not be read.
+/// A block or a whole file that is corrupt.
 struct OldDamage {
     const OldFacts& file;
     TokenRange tokens;

@@ -193,6 +193,22 @@ TEST_F(OldDirectory, ResumesAfterTheDiskHasFilledUpOrStoppedResponding) {
         }
 }
 
+TEST_F(OldDirectory, StopsAtAReadErrorAndLosesNothing) {
+    create(5'000);
+    // The footer and the index of the file stay readable, as they would in the page cache, but its data does not.
+    disk->judge([fails = false](const sim::Call& call) mutable -> std::optional<Code> {
+        if (call.kind != sim::CallKind::read || call.path != table_name(7)) return std::nullopt;
+        fails = fails || call.bytes > 4096;
+        return fails && call.bytes > 64 ? std::optional(Code::io) : std::nullopt;
+    });
+    const auto stopped = open();
+    ASSERT_FALSE(stopped);
+    EXPECT_EQ(stopped.error().code, Code::io);
+    disk->heal();
+    expect_migrated();
+    EXPECT_TRUE(engine->bad_blocks().empty());
+}
+
 TEST_F(OldDirectory, KeepsDamageVisibleUntilItIsRepaired) {
     for (const bool is_footer : {false, true}) {
         create(5'000);
