@@ -61,7 +61,7 @@ Bytes encode_current(const Current& current) {
     Bytes out;
     kit::Writer w(out);
     w.u64(current_magic);
-    w.u32(directory_format);
+    w.u32(current.format);
     w.u64(current.manifest);
     w.u64(current.directory);
     w.u64(kit::hash64(out, current_magic));
@@ -72,12 +72,12 @@ Result<Current> decode_current(View bytes) {
     kit::Reader in(bytes);
     Current c;
     std::uint64_t magic = in.u64();
-    std::uint32_t version = in.u32();
+    c.format = in.u32();
     c.manifest = in.u64();
     c.directory = in.u64();
     std::uint64_t checksum = in.u64();
-    if (magic == current_magic && version > directory_format && bytes.size() >= 12)
-        return kit::newer_format("the storage engine's file `current`", version, directory_format);
+    if (magic == current_magic && c.format > directory_format && bytes.size() >= 12)
+        return kit::newer_format("the storage engine's file `current`", c.format, directory_format);
     if (magic != current_magic || !in.done() ||
         checksum != kit::hash64(bytes.substr(0, current_bytes - 8), current_magic))
         return fail(Code::corrupt, kit::text("the file `current` is damaged", damage_advice));
@@ -127,7 +127,9 @@ Result<Contents> read_current_manifest(Disk& disk, std::uint64_t& directory) {
     if (!manifest && manifest.error().code == Code::not_found)
         return fail(Code::corrupt, manifest_name(current->manifest) + " is missing although `current` refers to it");
     if (!manifest) return manifest.error();
-    return read_manifest(*manifest, current->manifest, current->directory);
+    auto contents = read_manifest(*manifest, current->manifest, current->directory);
+    if (contents) contents->old.is_begun = !contents->old.files.empty() && current->format == directory_format;
+    return contents;
 }
 
 Manifest::Manifest(Disk& disk, std::string path_prefix, std::uint64_t directory, std::uint64_t salt, Contents contents,

@@ -82,6 +82,7 @@ Result<Edit> decode_edit(View bytes);
 struct Current {
     std::uint64_t manifest = 0;
     std::uint64_t directory = 0;
+    std::uint32_t format = directory_format;
 };
 Bytes encode_current(const Current& current);
 Result<Current> decode_current(View bytes);

@@ -250,12 +250,22 @@ Result<void> check_descriptors(EngineContext& context, std::size_t tables) {
     return outcome;
 }
 
+/// Removes the files that an interrupted step has created. They are newer than all that the manifest lists.
+void remove_leftovers(Disk& disk, const Contents& contents, const std::vector<std::uint64_t>& tables) {
+    std::uint64_t newest = contents.old.files.rbegin()->first;
+    if (!contents.tables.empty()) newest = std::max(newest, contents.tables.rbegin()->first);
+    for (const std::uint64_t number : tables)
+        if (number > newest) (void)disk.remove(table_name(number));
+}
+
 }  // namespace
 
-Result<void> check_migration(EngineContext& context, const Contents& contents, const std::vector<std::uint64_t>& logs) {
+Result<void> prepare_migration(EngineContext& context, const Contents& contents, const std::vector<std::uint64_t>& logs,
+                               const std::vector<std::uint64_t>& tables) {
     const Unmigrated& old = contents.old;
     if (auto there = check_old_files(context.disk, old); !there) return there;
-    if (old.files.empty() || old.migrated_through) return {};
+    if (old.is_begun) remove_leftovers(context.disk, contents, tables);
+    if (old.files.empty() || old.is_begun) return {};
     const std::uint64_t total = old_bytes(old);
     std::uint64_t needed =
         std::min(duplicated_bytes(old) + context.tuning.table_bytes, total + total / 16) + migration_slack_bytes;

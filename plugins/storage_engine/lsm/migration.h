@@ -13,8 +13,10 @@
 namespace ashlar::lsm {
 
 /// Refuses, before anything is changed, a migration that cannot succeed: an old file is missing, or there are too
-/// few bytes or file descriptors. `logs` are the numbers of the log segments.
-Result<void> check_migration(EngineContext& context, const Contents& contents, const std::vector<std::uint64_t>& logs);
+/// few bytes or file descriptors. A migration that has begun has no way back, so it is not refused for lack of room,
+/// and the files of its interrupted step are removed. `logs` and `tables` are the numbers of the files on the disk.
+Result<void> prepare_migration(EngineContext& context, const Contents& contents, const std::vector<std::uint64_t>& logs,
+                               const std::vector<std::uint64_t>& tables);
 
 /// The commit log must have been flushed. The counters `lsm_migration_bytes` and `lsm_migrated_bytes` show the
 /// progress.

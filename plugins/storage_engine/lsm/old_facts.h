@@ -26,6 +26,8 @@ struct Unmigrated {
     std::optional<std::set<TableId>> used;
     /// The entries up to this key, in the old order, are in SSTables of the current format.
     std::optional<OwnedKey> migrated_through;
+    /// Whether a start has already given the directory the current format, which earlier releases refuse.
+    bool is_begun = false;
 };
 
 /// The counts and the time that nothing needs any more are written as zeros.

@@ -90,7 +90,7 @@ Result<Recovered> Recovery::run() {
     listing_ = std::move(*listing);
     context_.next_file = listing_.highest_file() + 1;
     if (auto done = read_current(); !done) return done.error();
-    if (auto done = check_migration(context_, contents_, listing_.logs); !done) return done.error();
+    if (auto done = prepare_migration(context_, contents_, listing_.logs, listing_.tables); !done) return done.error();
     if (auto done = open_tables(); !done) return done.error();
 
     auto done = replay(true);

@@ -83,7 +83,12 @@ protected:
         edit.used.emplace();
         for (std::uint32_t table = 1; table <= listed_tables; ++table) edit.used->insert(TableId{table});
         std::atomic<std::uint64_t> next_file{1000};
-        ASSERT_TRUE(fine(Manifest(*disk, "", old_home, 1, {}, next_file, 1 << 20).commit(edit)));
+        Manifest manifest(*disk, "", old_home, 1, {}, next_file, 1 << 20);
+        ASSERT_TRUE(fine(manifest.commit(edit)));
+        ASSERT_TRUE(fine(disk->remove(std::string(current_name))));
+        const auto current = std::move(*disk->create(std::string(current_name)));
+        ASSERT_TRUE(current->append(encode_current({manifest.number(), old_home, 1})) && current->sync());
+        ASSERT_TRUE(fine(disk->sync_directory("")));
     }
     static Entries scan_all(StorageEngine& from, int* errors = nullptr) {
         Entries out;
@@ -166,6 +171,20 @@ TEST_F(OldDirectory, IsLeftUnchangedIfTheDiskIsTooFullToBegin) {
     EXPECT_EQ(refused.error().code, Code::no_space);
     EXPECT_EQ(disk->files(), before);
     disk->set_capacity(std::nullopt);
+    expect_migrated();
+}
+
+TEST_F(OldDirectory, ResumesOnADiskThatTheFilesOfItsFirstStepHaveFilled) {
+    create(5'000);
+    disk->judge([](const sim::Call& call) {
+        const bool ends_step = call.kind == sim::CallKind::sync && call.path.starts_with("table-");
+        return ends_step ? std::optional(Code::io) : std::nullopt;
+    });
+    ASSERT_FALSE(open());
+    disk->heal();
+    // In this small directory, the files of a step take less room than a manifest, so one of them is made larger.
+    ASSERT_TRUE(fine((*disk->create(table_name(2'000)))->append(Bytes(200 << 10, 'x'))));
+    leave_room(0);
     expect_migrated();
 }
 
