@@ -88,7 +88,12 @@ void State::tell_fullness() {
                                                                   : space.below(little_room() / 8 * 9));
     if (now == told || is_on_edge) return;
     const std::string figures = kit::text(space.left(), " bytes are free");
-    if (now == Fullness::full)
+    if (now == Fullness::full && !space.below(reserve + refused_bytes))
+        context.log.write(LogLevel::error,
+                          kit::text("the disk is full: it has rejected a write although ", figures,
+                                    ", so check its free inodes (df -i), the user's quota and the limit on file "
+                                    "sizes. Writes are rejected until the disk accepts them again"));
+    else if (now == Fullness::full)
         context.log.write(LogLevel::error, kit::text("the disk is full: ", figures, ", ", reserve,
                                                      " are reserved (disk_reserve_bytes). Writes are rejected until "
                                                      "you free some disk space or drop tables"));

@@ -160,6 +160,20 @@ TEST_F(LsmTest, TellsTheOperatorOfADiskThatFills) {
     EXPECT_NE(newest(200 << 20).find("no longer nearly full"), std::string::npos);
 }
 
+TEST_F(LsmTest, PointsToTheInodesIfADiskWithFreeBytesCannotCreateFiles) {
+    ASSERT_TRUE(fine(open()));
+    disk->judge([](const sim::Call& call) {
+        return call.kind == sim::CallKind::create ? std::optional(Code::no_space) : std::nullopt;
+    });
+    for (std::uint64_t n = 0; fact("frozen_memtables") == 0; ++n) ASSERT_TRUE(fine(put(spread(n), "key", "a")));
+    for (int look = 1; look <= 3; ++look) (void)carry_out(engine->maintain(64 << 10, WallTime{0} + seconds(10 * look)));
+    ASSERT_FALSE(engine->stats().writable);
+    std::string log;
+    for (const auto& line : host->log().lines()) log += line.second;
+    EXPECT_NE(log.find("inodes"), std::string::npos) << log;
+    EXPECT_EQ(log.find("are reserved"), std::string::npos) << log;
+}
+
 TEST_F(LsmTest, ADiskIsNearlyFullBelowATenthOfItAndBelowWhatCompactionWrites) {
     tuning.memtable_bytes = 8 << 20;
     tuning.table_bytes = tuning.log_segment_bytes = 16 << 20;

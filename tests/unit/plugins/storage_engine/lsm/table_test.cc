@@ -200,6 +200,26 @@ TEST_F(TableTest, ATerabyteNeedsLessThan128MiBOutsideTheCaches) {
     EXPECT_LT(table->memory_bytes() * ((std::uint64_t{1} << 40) / table->facts().file_bytes), 128u << 20);
 }
 
+TEST_F(TableTest, LongKeysEnlargeTheIndexesOnlyInKeyGroups) {
+    Tuning tuning;
+    tuning.compress = false;
+    const auto index_percent = [&](std::uint64_t keys_per_token) {
+        restart(tuning);
+        context->next_file += keys_per_token;
+        const auto name = [](std::uint64_t n) { return kit::text(Bytes(250, 'k'), 100'000 + n); };
+        auto builder = begin();
+        for (std::uint64_t n = 0; n < 2'000; ++n)
+            EXPECT_TRUE(fine(builder->add(at(n / keys_per_token, name(n)), Bytes(1'000, 'v'), {}, false)));
+        const TablePtr table = finish(*builder);
+        for (std::uint64_t n = 0; n < 2'000; ++n)
+            EXPECT_EQ(look(*table, at(n / keys_per_token, name(n)), Reach::disk), Found::State::present);
+        return 100.0 * static_cast<double>(context->index_cache->bytes()) /
+               static_cast<double>(table->facts().file_bytes);
+    };
+    EXPECT_LT(index_percent(1), 0.7);
+    EXPECT_NEAR(index_percent(1'000), 6, 1);
+}
+
 TEST_F(TableTest, TellsKeysOfOneTokenApartAcrossBlocksAndSections) {
     auto builder = begin();
     for (std::uint64_t n = 0; n < 300; ++n)
