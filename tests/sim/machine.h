@@ -20,6 +20,8 @@
 #include "bent_tracking.h"
 #include "faulty_disk.h"
 #include "features/feed/log_files.h"
+#include "machine_orders.h"
+#include "machine_setup.h"
 #include "network.h"
 #include "node/entry_joiner.h"
 #include "node/first_start.h"
@@ -39,140 +41,8 @@
 #include "wire/frame.h"
 #include "features/feed/messages.h"
 #include "features/serial/messages.h"
-#include "server/slow_log/calls.h"
-#include "server/planning/ring_request.h"
-#include "port/admin_calls.h"
 
 namespace ashlar::sim {
-
-/// One key of an order or an answer, owning its bytes.
-struct OwnedItem {
-    Bytes key;
-    Bytes value;
-    Bytes context;
-    bool has_context = false;
-    bool overwrite = false;
-    bool has_ttl = false;
-    Duration ttl{0};
-    Duration touch{0};
-};
-
-struct OwnedOrder {
-    port::Call call = port::Call::get;
-    std::string table = "default";
-    std::string user;  ///< empty: nobody is asked for rights
-    OwnedItem item;
-    std::vector<OwnedItem> items;
-    Sync sync = Sync::table_default;
-    Consistency consistency;
-    bool strict = false;
-    RequestId request;
-    bool repeated = false;
-    Duration timeout = seconds(5);
-    Bytes page;
-    bool has_page = false;
-    std::uint32_t limit = 0;
-    bool reverse = false;
-    bool keys_only = false;
-    Bytes prefix, from_key, to_key;
-    wire::Increment increment;
-    port::Following following;      ///< Its position is not used, because a view would not survive a copy.
-    std::optional<Bytes> position;  ///< The position in a change feed, or the mark of a watch.
-};
-
-struct OwnedAnswer {
-    enum class Kind : std::uint8_t {
-        reply,
-        failure,
-        lost,       ///< the machine went down with the order inside
-        unreached,  ///< the machine was down
-    };
-    struct One {
-        Bytes key;
-        std::vector<Bytes> values;
-        Bytes context;
-        std::optional<Error> error;
-        bool retry_safe = true;        ///< of an error
-        bool may_have_landed = false;  ///< the same
-        port::Achieved achieved;
-        std::vector<WallTime> expiries;  ///< of the values
-        WallTime written{0};             ///< of the first value
-        wire::Reason reason{};           ///< The reason for the error, if there is one.
-    };
-    Kind kind = Kind::reply;
-    One item;
-    std::vector<One> items;
-    bool found = false;
-    bool stored = false;
-    wire::IncrementResult increment;
-    std::optional<std::int64_t> sum;  ///< The value of a CRDT counter that a put has incremented.
-    WallTime written{0};  ///< of what was stored, or of the first value that is shown
-    Bytes page;
-    bool has_page = false;
-    port::Failure failure;
-    std::optional<port::Table> table;
-    std::optional<server::RingReport> ring;
-    port::Confirmation confirmation;
-    std::optional<server::SlowReport> slow;
-    // For the calls that may wait. `table` is then the table as the node knew it when the call arrived.
-    port::Followed followed;  ///< Its position is in `position`.
-    Bytes position;
-    Epoch epoch;  ///< The node's epoch when the call arrived.
-    bool has_epoch_changed = false;
-};
-using Answered = std::function<void(const OwnedAnswer&)>;
-
-/// What the machine is made of; the names are plugin names.
-struct Recipe {
-    std::string engine = "memory";
-    std::string resolver = "dotted_version_vector";
-    std::string partitioner = "equal_partitions";
-    std::string replicator = "simple";
-    std::string detector = "heartbeat";
-    Sabotage sabotage = Sabotage::none;
-    bool has_feed_files = false;  ///< Change logs are kept on the disk. The extra disk calls change a seed's trace.
-};
-
-/// Where a machine stands in a cluster. Without a network it is alone.
-struct Seat {
-    Network* network = nullptr;
-    std::string name = "a";
-    Duration skew{0};                ///< of its wall clock
-    std::vector<std::string> seeds;  ///< background addresses
-    std::string datacentre = node::Identity{}.datacentre;
-    std::string rack = node::Identity{}.rack;
-    std::string machine;  ///< node.machine: to the simulator each node is a Machine, also where several share one
-    std::uint32_t machine_nodes = 0;
-    std::vector<std::string> founders_machines;
-    Replication replication;
-    std::uint32_t expect = 1;                  ///< nodes of the first ring
-    NodeId node;                               ///< its name for life; drawn by itself where a vote makes the first ring
-    std::vector<Member> founders;              ///< given: epoch 1 is of these, without a vote
-    std::vector<std::size_t> founders_places;  ///< none: the first places, in the same order
-    std::uint64_t founding_seed = 0;           ///< the same at all of them
-    Duration replace_dead_node_after{0};
-    std::uint8_t protocol = wire::protocol_max;  ///< the newest it speaks
-    /// It encodes and paces the cluster metadata as only the nodes of a large cluster otherwise do.
-    bool acts_large = false;
-    /// It gossips and surveys the members for purges as only the nodes of a large cluster otherwise do.
-    bool gossips_large = false;
-    bool joins = false;  ///< it founds no ring, and is taken into one later
-};
-
-/// How the machine tells the world.
-struct Reports {
-    std::function<void(Loss)> crashed;
-    std::function<void()> sync_failed;
-    std::function<void(const std::string&)> complain;
-    std::function<void()> agreed = [] {};  ///< another epoch is served
-    std::function<void()> wiped = [] {};
-    /// It asks the owners of a serial table's key, to write or not; the message has not left yet.
-    std::function<void(bool)> leads = [](bool) {};
-    /// Whether a message that has arrived is kept from the node. None: it hears all.
-    std::function<bool(const wire::Sender&, const wire::Message&)> intercepts = nullptr;
-    std::function<std::uint32_t()> busy = nullptr;  ///< x 1000; none: it is the busier the more happens to it
-    std::function<void()> discarded_block = [] {};
-};
 
 class Machine final : port::Effects, Network::Socket {
 public:
