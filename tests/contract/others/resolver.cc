@@ -60,6 +60,7 @@ public:
     }
 
     Result<void> read(View entry, WallTime now, Reading& reading) const noexcept override {
+        if (flaw_ == "shows_expired") now = WallTime{0};
         if (auto opened = kit::read_versions(entry, head_, name, now, reading); !opened) return opened;
         if (reading.values < 2 || shows_ == "all") return {};
         const auto first = reading.versions.begin(), end = first + reading.values;
@@ -93,6 +94,8 @@ public:
         Keep keep = given;
         if (flaw_ == "forgets_early" && keep.forget_before.us != 0) keep.forget_before.us += 1000;
         if (flaw_ == "never_forgets") keep.forget_before = {};
+        if (flaw_ == "forgets_late" && keep.forget_before.us != 0) --keep.forget_before.us;
+        if (flaw_ == "expires_late" && keep.now.us != 0) --keep.now.us;
         return kit::settle_versions(entry, head_, name, keep);
     }
 
@@ -128,7 +131,7 @@ private:
     }
 
     std::string shows_, flaw_;
-    kit::EntryHead head_{kit::resolver_tag(name), 1};
+    kit::EntryHead head_{kit::resolver_tag(flaw_ == "wrong_tag" ? "another" : name), 1};
     mutable std::string joined_;  // This needs no lock, because the suite is single-threaded.
 };
 

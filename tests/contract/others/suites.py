@@ -35,6 +35,11 @@ CASES: dict[str, list[Case]] = {
         ("replacing", "--set shows=sum --promise numbers=1", None),
         *(("other", f"--set shows=greatest --set flaw={flaw}", "ReadingsNameWhatIsKeptAndNotShown")
           for flaw in ("forgets_hidden", "tells_hidden")),
+        *(("other", f"--set flaw={flaw}", found) for flaw, found in (
+            ("wrong_tag", "EntriesHaveTheTagOfThePluginsNameAndTheFormatOfARemove"),
+            ("shows_expired", "NoValueIsShownUnlessAStoredValueIsLive"),
+            ("expires_late", "SettlingChangesAnEntryExactlyAtItsExpiries"),
+            ("forgets_late", "AnEntryIsPurgedExactlyAfterItsEnd"))),
         ("other", "--set shows=sum --set flaw=trusts_counters --promise numbers=1", "ReadersSeeExactlyWhatNothingReplaced"),
         *(("other", f"--set shows={way} --set flaw={flaw}", found) for way in ("all", "greatest") for flaw, found in (
             ("replaces_unseen", "ReadersSeeExactlyWhatNothingReplaced"),

@@ -11,7 +11,7 @@ test('unit plugins', executable('unit_plugins',
   'failure_detector/heartbeat_test.cc', 'failure_detector/phi_accrual_test.cc', 'failure_detector/swim_test.cc',
   'failure_detector/testimony_test.cc',
   'partitioner/equal_partitions_test.cc', 'partitioner/hash_ring_test.cc', 'partitioner/ordered_test.cc',
-  include_directories: include_directories('../../contract', '../../sim', '../../../kernel/core'), dependencies: plugin_unit_deps),
+  include_directories: include_directories('../../contract', '../../sim', '../../../kernel', '../../../kernel/core'), dependencies: plugin_unit_deps),
   suite: 'unit', protocol: 'gtest', timeout: 120)
 subdir('conflict_resolver')
 subdir('storage_engine')

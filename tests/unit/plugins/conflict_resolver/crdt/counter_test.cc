@@ -2,6 +2,7 @@
 #include <limits>
 
 #include "crdt_stage.h"
+#include "host/plugins/earlier_resolver.h"
 #include "kit/entry.h"
 
 namespace ashlar::crdt {
@@ -18,6 +19,27 @@ TEST_F(Counters, IncrementsAddUpWhereverTheyAreMade) {
     EXPECT_EQ(value(b), "15");
     EXPECT_EQ(value(join(a, b)), "8");
     EXPECT_EQ(value(join(join(a, b), b)), "8") << "what comes twice counts once";
+}
+
+TEST_F(Counters, OnlyACounterAccumulatesAndReportsASum) {
+    const Bytes counter = apply("", 1, Steps().increment(-5));
+    for (const Bytes& entry : {counter, apply("", 1, Steps().assign("7")), apply("", 1, Steps().add("7")),
+                               apply("", 1, Steps().increment(7, {"field"})), made("", change(1, "7"))}) {
+        Reading reading;
+        ASSERT_TRUE(resolver.read(entry, WallTime{wall_}, reading));
+        const Version& shown = reading.versions.front();
+        EXPECT_EQ(resolver.only_accumulates(shown), entry == counter) << shown.value_kind;
+        EXPECT_EQ(resolver.reported_sum(shown), entry == counter ? std::optional<std::int64_t>(-5) : std::nullopt);
+    }
+}
+
+TEST_F(Counters, AModuleOfAnEarlierRevisionStillReportsItsSumButIsNotTakenToAccumulate) {
+    const host::EarlierResolver earlier(resolver);
+    const Bytes entry = apply("", 1, Steps().increment(5));
+    Reading reading;
+    ASSERT_TRUE(earlier.read(entry, WallTime{wall_}, reading));
+    EXPECT_EQ(earlier.reported_sum(reading.versions.front()), 5);
+    EXPECT_FALSE(earlier.only_accumulates(reading.versions.front()));
 }
 
 TEST_F(Counters, ACounterKeepsItsSizeHoweverOftenItCounts) {
