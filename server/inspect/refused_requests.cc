@@ -9,7 +9,7 @@
 
 #include "ashlar/plugin.h"
 #include "features/serial/votes.h"
-#include "request/coordinator/quorum.h"
+#include "request/coordinator/operation/quorum.h"
 
 namespace ashlar::server {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "kit/text.h"
-#include "request/coordinator/mirror_rules.h"
+#include "request/mirror/mirror_rules.h"
 
 namespace ashlar::server {
 namespace {

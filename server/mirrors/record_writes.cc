@@ -6,7 +6,7 @@
 #include "kit/copy_id.h"
 #include "kit/setting_text.h"
 #include "request/admin/mirror_role.h"
-#include "request/coordinator/mirror_rules.h"
+#include "request/mirror/mirror_rules.h"
 
 namespace ashlar::server {
 namespace {

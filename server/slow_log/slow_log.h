@@ -10,7 +10,7 @@
 
 #include "balance/node_names.h"
 #include "node/interfaces.h"
-#include "request/coordinator/slow_requests.h"
+#include "request/slow/slow_requests.h"
 #include "server/slow_log/slow_history.h"
 #include "server/slow_log/slow_report.h"
 

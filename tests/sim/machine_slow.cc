@@ -1,7 +1,7 @@
 // The part of Machine that tells the node when its event loop has stalled, as the real host does, and injects bugs into
 // the report of slow requests.
 #include "machine.h"
-#include "request/coordinator/slow_requests.h"
+#include "request/slow/slow_requests.h"
 
 namespace ashlar::sim {
 

@@ -8,8 +8,8 @@
 #include "repair/engine_maintenance.h"
 #include "repair/scheduler/anti_entropy.h"
 #include "request/admin/setting_changes.h"
-#include "request/coordinator/operations.h"
-#include "request/coordinator/request_lifecycle.h"
+#include "request/coordinator/operation/operations.h"
+#include "request/coordinator/operation/request_lifecycle.h"
 
 namespace ashlar::node {
 

@@ -1,6 +1,6 @@
 // Routes each event, message from another node and admin call to the component that handles it.
 #include "node/components.h"
-#include "request/coordinator/operation.h"
+#include "request/coordinator/operation/operation.h"
 
 namespace ashlar::node {
 namespace {

@@ -6,7 +6,7 @@
 #include "kit/hash.h"
 #include "kit/request_id.h"
 #include "kit/text.h"
-#include "request/coordinator/request_errors.h"
+#include "request/coordinator/operation/request_errors.h"
 
 namespace ashlar::serial {
 

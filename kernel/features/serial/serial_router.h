@@ -6,8 +6,8 @@
 
 #include "features/serial/serial_leader.h"
 #include "request/coordinator/client_calls.h"
-#include "request/coordinator/operations.h"
-#include "request/coordinator/request_lifecycle.h"
+#include "request/coordinator/operation/operations.h"
+#include "request/coordinator/operation/request_lifecycle.h"
 
 namespace ashlar::serial {
 
@@ -19,7 +19,7 @@ public:
                  SerialLeader& leader, std::uint64_t run_id)
         : parts_(parts), ops_(ops), lifecycle_(lifecycle), leader_(leader), run_id_(run_id) {}
 
-    // Each of the following functions may end the operation (request/coordinator/request_lifecycle.h).
+    // Each of the following functions may end the operation (request/coordinator/operation/request_lifecycle.h).
 
     /// Sends the request for the first time, or again after a pause or the leader's silence.
     void route(const port::Turn& turn, Operation& op, const tables::ServedTable& table) override;

@@ -3,7 +3,7 @@
 
 #include "base/latencies.h"
 #include "base/pace.h"
-#include "request/coordinator/latency_tracker.h"
+#include "request/coordinator/operation/latency_tracker.h"
 #include "test_node.h"
 
 namespace ashlar {

@@ -7,7 +7,7 @@
 #include "base/forwarding_engine.h"
 #include "features/serial/promises.h"
 #include "log_writer.h"
-#include "request/coordinator/operation.h"
+#include "request/coordinator/operation/operation.h"
 #include "request/replica/local_replica.h"
 #include "test_node.h"
 

@@ -1,5 +1,5 @@
 // Tests the replica latencies that a node tracks for each table.
-#include "request/coordinator/latency_tracker.h"
+#include "request/coordinator/operation/latency_tracker.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "request/coordinator/quorum.h"
+#include "request/coordinator/operation/quorum.h"
 
 #include <gtest/gtest.h>
 

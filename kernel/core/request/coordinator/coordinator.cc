@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "request/coordinator/request_errors.h"
+#include "request/coordinator/operation/request_errors.h"
 
 namespace ashlar::request {
 namespace {

@@ -19,8 +19,8 @@
 
 #include "request/coordinator/client_calls.h"
 #include "request/coordinator/internal_reads.h"
-#include "request/coordinator/mirror_rules.h"
 #include "request/coordinator/supervisor.h"
+#include "request/mirror/mirror_rules.h"
 
 namespace ashlar::request {
 

@@ -4,7 +4,7 @@
 // latencies that pace background work.
 #pragma once
 
-#include "request/coordinator/reply_target.h"
+#include "request/coordinator/operation/reply_target.h"
 #include "tables/catalogue.h"
 
 namespace ashlar::request {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "request/coordinator/request_errors.h"
-#include "request/coordinator/silence.h"
+#include "request/coordinator/operation/request_errors.h"
+#include "request/coordinator/operation/silence.h"
 
 namespace ashlar::request {
 

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "request/coordinator/client_calls.h"
-#include "request/coordinator/read_phase.h"
-#include "request/coordinator/scan_coordinator.h"
-#include "request/coordinator/silence.h"
+#include "request/coordinator/operation/silence.h"
+#include "request/coordinator/read/read_phase.h"
+#include "request/scan/coordinator/scan_coordinator.h"
 
 namespace ashlar::request {
 

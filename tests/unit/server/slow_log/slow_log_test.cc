@@ -4,7 +4,7 @@
 
 #include "host/event_loop/stall_watch.h"
 #include "kit/text.h"
-#include "request/coordinator/client_names.h"
+#include "request/slow/client_names.h"
 #include "server/slow_log/slow_history.h"
 #include "server/slow_log/slow_report.h"
 

@@ -1,0 +1,135 @@
+// The receiving side of Forwarder. This node coordinates the write, and the forwarding node answers the client.
+#include <algorithm>
+
+#include "request/coordinator/forward/forward_messages.h"
+#include "request/coordinator/forward/forwarder.h"
+#include "request/coordinator/operation/request_errors.h"
+
+namespace ashlar::request {
+namespace {
+
+/// The longest timeout that this node accepts for a forwarded write.
+constexpr Duration left_most = seconds(3600);
+
+bool single_key(std::uint8_t call) {
+    switch (static_cast<port::Call>(call)) {
+        case port::Call::get:
+        case port::Call::exists:
+        case port::Call::put:
+        case port::Call::remove:
+        case port::Call::put_if:
+            return true;
+        default:
+            return false;
+    }
+}
+
+wire::ForwardResponse declined(wire::Ref ref, const Error& error) {
+    wire::ForwardResponse answer;
+    answer.ref = ref;
+    answer.fault = wire::Fault::of(error);
+    answer.landed = wire::Landed::no;
+    return answer;
+}
+
+}  // namespace
+
+void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask, ReplyTarget& origin) {
+    auto admitted = admit(turn, from, ask);
+    if (!admitted) return (void)ops_.send(turn, from, declined(ask.ref, admitted.error()));
+    Operation& op = ops_.allocate(ask.key.table, &origin);
+    const base::SlotId id = op.id;
+    from_message(ask, op);
+    if (const auto why = ops_.claim_value(op)) {
+        ops_.end(id);
+        return (void)ops_.send(turn, from, declined(ask.ref, why->error));
+    }
+    op.doubted = admitted->doubted;
+    op.read_needs = std::move(admitted->read);
+    op.write_needs = std::move(admitted->write);
+    op.began = turn.now.steady;
+    op.waits.begin_heard(turn);
+    op.deadline = turn.now.steady + std::min(ask.left, left_most);
+    op.forwarding.state = states_.take();
+    State& state = states_.at(op.forwarding.state);
+    state.origin = from;
+    state.ref = ask.ref;
+    if (ask.waits) {
+        op.enter(Stage::awaiting_start);
+        (void)ops_.send(turn, from, wire::ForwardReady{ask.ref, ops_.ref_of(id), op.waits.account(turn)});
+    } else {
+        lifecycle_.proceed(turn, id);
+    }
+    ops_.park(id);
+}
+
+void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardStart& start) {
+    const base::SlotId id = ops_.id_of(start.there);
+    Operation* op = ops_.find(id);
+    if (op == nullptr || op->stage() != Stage::awaiting_start || origin_of(*op) != from) {
+        const Error gone = fail(Code::unavailable, "the request is no longer pending on this node");
+        return (void)ops_.send(turn, from, declined(start.ref, gone));
+    }
+    op->enter(Stage::admitted);
+    op->waits.begin_heard(turn);
+    lifecycle_.proceed(turn, id);
+    ops_.park(id);
+}
+
+void Forwarder::drop_unstarted(NodeId from) {
+    for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
+        const base::SlotId id = ops_.tenant(index);
+        const Operation* op = ops_.find(id);
+        if (op == nullptr || op->stage() != Stage::awaiting_start) continue;
+        if (from.value != 0 && origin_of(*op) != from) continue;
+        release(*op);
+        ops_.end(id);
+    }
+}
+
+NodeId Forwarder::origin_of(const Operation& op) {
+    return op.forwarding.state.given() ? states_.at(op.forwarding.state).origin : NodeId{};
+}
+
+Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
+    if (ops_.closed()) return fail(Code::closed, "this node is stopping; use another node");
+    if (ops_.away(turn.now.steady)) return fail(Code::unavailable, std::string(was_away_words));
+    auto admitted =
+        context_.fence.admit(turn, from, ask.epoch, ask.key.table, TokenRange{ask.key.token, ask.key.token});
+    if (!admitted) return admitted.error().code == Code::not_found ? table_dropped() : admitted.error();
+    tables::ServedTable* const table = *admitted;
+    if (!ops_.has_room(ask.key.table, 1)) return ops_.no_room(*table->table, 1);
+    if (table->is_serial()) return fail(Code::invalid_request, "only the leader can write a key in a serial table");
+    if (!single_key(ask.call) || ask.key.key.empty())
+        return fail(Code::invalid_request, "only single-key requests can be forwarded");
+    auto doubted = doubts_counters(context_, ask.seen);
+    if (!doubted) return doubted.error();
+    if (table->resolver.stamps_decide()) context_.stamps.observe_stamp(ask.stamp, turn.now.wall);
+    Admitted out;
+    out.doubted = *doubted;
+    auto write = table->placement->write_needs(ask.write, ask.key.token);
+    if (!write) return write.error();
+    auto read = table->placement->needs(ask.read, ask.key.token);
+    if (!read) return read.error();
+    out.write = std::move(*write);
+    out.read = std::move(*read);
+    return out;
+}
+
+void Forwarder::answer(const port::Turn& turn, const Operation& op, const port::Reply& reply) {
+    const State& state = states_.at(op.forwarding.state);
+    wire::ForwardResponse answer = to_message(reply);
+    answer.ref = state.ref;
+    answer.waited = op.waits.account(turn);
+    (void)ops_.send(turn, state.origin, answer);
+}
+
+void Forwarder::refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure) {
+    const State& state = states_.at(op.forwarding.state);
+    wire::ForwardResponse answer = to_message(failure);
+    answer.ref = state.ref;
+    answer.waited = op.waits.account(turn);
+    (void)ops_.send(turn, state.origin, answer);
+}
+
+}  // namespace ashlar::request

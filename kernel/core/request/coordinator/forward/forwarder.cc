@@ -1,0 +1,288 @@
+#include "request/coordinator/forward/forwarder.h"
+
+#include <algorithm>
+
+#include "kit/text.h"
+#include "request/coordinator/forward/forward_messages.h"
+#include "request/coordinator/operation/request_errors.h"
+#include "request/coordinator/operation/silence.h"
+#include "request/coordinator/write/quorum_write.h"
+
+namespace ashlar::request {
+namespace {
+
+/// Returns the nodes that are up and may coordinate a write, best first: replicas before fallback nodes, healthy before
+/// suspect, and near before far. `local` limits them to this data centre, as a local consistency level requires.
+std::vector<tables::Target> coordinators(const Walk& walk, NodeId self, const tables::Health& health, bool local) {
+    std::vector<tables::Target> out;
+    auto add = [&](std::size_t begin, std::size_t end, bool healthy, bool near) {
+        for (std::size_t i = begin; i < end; ++i) {
+            PeerState state = health.state(walk.nodes[i]);
+            if (state == PeerState::down || (state == PeerState::alive) != healthy) continue;
+            if (health.near(walk.nodes[i], self) == near) out.push_back(tables::Target{walk.nodes[i], {}});
+        }
+    };
+    for (bool owners : {true, false}) {
+        std::size_t begin = owners ? 0 : walk.owners;
+        std::size_t end = owners ? walk.owners : walk.nodes.size();
+        for (bool healthy : {true, false}) {
+            add(begin, end, healthy, true);
+            if (!local) add(begin, end, healthy, false);
+        }
+    }
+    return out;
+}
+
+bool is_local(const Consistency& consistency) {
+    return consistency.level == Level::local_one || consistency.level == Level::local_quorum;
+}
+
+/// Returns the end of an error message that says why a fallback node must not coordinate this write, or an empty
+/// string if it may.
+View why_only_replicas_coordinate(const Operation& op, const tables::ServedTable& table) {
+    // A fallback node drops its copy once it has delivered the hint, so it could give two versions the same number.
+    if ((table.resolver.capabilities & per_key_counters) != 0)
+        return ": the table's conflict resolver needs a replica of the key to number a new version";
+    // A write with its own timestamp, as in a restore, must not replace a newer value, which only a replica can check.
+    // Under last-write-wins the timestamps decide, so any node may coordinate.
+    if (op.written_at.us != 0 && !table.resolver.stamps_decide())
+        return ": a write that sets written_us must be coordinated by a replica of the key";
+    return {};
+}
+
+bool counts_fallback_nodes(const Operation& op) {
+    return !op.strict || op.write_level.level == Level::any;
+}
+
+/// Whether the error is specific to one node, so that another coordinator may succeed.
+bool may_be_done_elsewhere(Code code) {
+    switch (code) {
+        case Code::unavailable:
+        case Code::overloaded:
+        case Code::closed:
+        case Code::no_space:
+            return true;
+        default:
+            return false;
+    }
+}
+
+/// Whether a no_space error is due to the table's quota. Unlike with a full disk, another node would fail too.
+bool is_over_quota(tables::Catalogue& catalogue, const Operation& op, Code code) {
+    if (code != Code::no_space || op.call == port::Call::remove) return false;
+    const tables::ServedTable* table = catalogue.find(op.table);
+    return table != nullptr && catalogue.usage().is_full(*table->table);
+}
+
+}  // namespace
+
+bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
+    if (!op.writes() || came_from_peer(op)) return false;
+    const Walk& walk = table.placement->walk(op.token);
+    if (tables::is_owner(walk, context_.catalogue.self())) return false;
+    if (op.forwarding.state.given() && states_.at(op.forwarding.state).is_taken_back) return false;
+    op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
+    const View needs_replica = why_only_replicas_coordinate(op, table);
+    if (!needs_replica.empty())
+        std::erase_if(op.candidates, [&](const auto& target) { return !tables::is_owner(walk, target.node); });
+    if (!op.candidates.empty() && op.candidates.front().node == context_.catalogue.self()) return false;
+    if (!begin(turn, op, table))
+        lifecycle_.refuse(
+            turn, op.id,
+            fail(Code::unavailable, kit::text("no reachable node can coordinate this write", needs_replica)));
+    return true;
+}
+
+bool Forwarder::forward_unkept(const port::Turn& turn, Operation& op, Code why) {
+    const tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (came_from_peer(op) || op.writing.applied || table == nullptr || !may_be_done_elsewhere(why)) return false;
+    // A replica that has not received the first attempt of a CRDT operation would apply it a second time.
+    if (op.retry.may_have_seen && is_operation(*table, op)) {
+        // The client is told of the first attempt. This one has sent nothing, so it needs neither responses nor hints.
+        op.writing.applied = true;
+        op.asks.clear();
+        op.entry.clear();
+        return false;
+    }
+    const Walk& walk = table->placement->walk(op.token);
+    op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
+    std::erase_if(op.candidates, [&](const tables::Target& target) {
+        return target.node == context_.catalogue.self() || !tables::is_owner(walk, target.node);
+    });
+    if (op.candidates.empty()) return false;
+    ops_.release_key(op);
+    if (!begin(turn, op, *table)) return false;
+    ops_.park(op.id);
+    return true;
+}
+
+bool Forwarder::begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
+    op.enter(Stage::forwarded);
+    if (!op.forwarding.state.given()) op.forwarding.state = states_.take();
+    draw_request_id(table, op);
+    if (table.resolver.stamps_decide()) op.stamp = context_.stamps.next(turn.now.wall, op.stamp);
+    ops_.begin_quorum(op, op.write_needs, table, table.placement->walk(op.token), TokenRange{op.token, op.token});
+    return ask_next(turn, op);
+}
+
+/// Generates a request ID for a write without one, so that another replica can find the write if its coordinator dies.
+/// The random `run_id_` makes the ID unique. CRDT operations get none, since the value would store every ID.
+void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op) {
+    if (op.request.given() || is_operation(table, op)) return;
+    const std::uint64_t number = ++ids_drawn_;
+    for (std::size_t i = 0; i < 8; ++i) op.request.bytes[i] = static_cast<std::uint8_t>(run_id_ >> (8 * i));
+    for (std::size_t i = 0; i < 5; ++i) op.request.bytes[8 + i] = static_cast<std::uint8_t>(number >> (8 * i));
+    std::ranges::copy(drawn_mark, op.request.bytes.end() - drawn_mark.size());
+    op.drawn = true;
+}
+
+/// Sends the write to the next reachable candidate, or returns false if there is none. Before a coordinator is chosen,
+/// the candidate is asked whether it is ready. Afterwards, it is asked only to replicate a copy that it already has.
+/// This node is a candidate too, at its place among the fallback nodes.
+bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
+    wire::ForwardRequest ask = to_message(op);
+    ask.ref = ops_.ref_of(op.id);
+    ask.epoch = op.term;
+    ask.again = coordinator_of(op).value != 0;
+    ask.waits = !ask.again;
+    ask.left = op.deadline - turn.now.steady;
+    while (!op.candidates.empty()) {
+        const tables::Target target = op.candidates.front();
+        op.candidates.erase(op.candidates.begin());
+        if (target.node == context_.catalogue.self()) {
+            if (!ask.again && counts_fallback_nodes(op)) return take_back(op), true;
+            continue;
+        }
+        if (!ops_.send(turn, target.node, ask)) continue;
+        op.asks.push_back(ReplicaRequest{target, turn.now.steady});
+        op.asks.back().finishes = ask.again;
+        op.quorum.drop_requirements();  // The chosen coordinator counts the replicas' responses.
+        forwards_.add();
+        return true;
+    }
+    return false;
+}
+
+/// Lets this node coordinate the write as a fallback node. That is safe because no other node has been told to start.
+void Forwarder::take_back(Operation& op) {
+    states_.at(op.forwarding.state).is_taken_back = true;
+    op.asks.clear();
+    op.candidates.clear();
+    op.epoch_wait.until = port::never;
+    op.enter(Stage::queued);
+    ops_.make_ready(op.id);
+}
+
+/// Continues after a node has failed. Returns false if no node is left that could respond.
+bool Forwarder::try_others(const port::Turn& turn, Operation& op) {
+    if (!op.awaits_replicas()) return ask_next(turn, op);
+    const auto is_timely = [](const ReplicaRequest& ask) {
+        return ask.state == ReplicaRequest::State::waiting && !ask.is_silent;
+    };
+    if (std::ranges::none_of(op.asks, is_timely)) pass_by(turn, op);
+    return true;
+}
+
+/// Makes `node` the write's only coordinator. Other replicas may then only replicate a copy that they have received.
+void Forwarder::choose(const port::Turn& turn, Operation& op, NodeId node) {
+    coordinator_of(op) = node;
+    op.writing.applied = true;
+    op.candidates.clear();
+    for (ReplicaRequest& ask : op.asks)
+        if (ask.target.node != node) ask.state = ReplicaRequest::State::no;
+    const tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table == nullptr || !op.request.given()) return;
+    // Only the coordinator of a CRDT operation remembers its ID, and a retry may get another coordinator.
+    if (is_operation(*table, op)) context_.requests.forwarded.add(name_of(op), {}, turn.now.steady);
+    const Walk& walk = table->placement->walk(op.token);
+    op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
+    std::erase_if(op.candidates, [&](const tables::Target& target) {
+        return target.node == node || target.node == context_.catalogue.self() || !tables::is_owner(walk, target.node);
+    });
+}
+
+/// Undoes choose() after the chosen node has definitely not applied the write, so that another node can be chosen.
+void Forwarder::unchoose(Operation& op) {
+    coordinator_of(op) = {};
+    op.writing.applied = false;
+    std::erase_if(op.candidates, [&op](const tables::Target& target) {
+        return std::any_of(op.asks.begin(), op.asks.end(),
+                           [&target](const ReplicaRequest& ask) { return ask.target.node == target.node; });
+    });
+}
+
+void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReady& ready) {
+    const base::SlotId id = ops_.id_of(ready.ref);
+    Operation* op = ops_.find(id);
+    ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
+    // Ignore a late "ready" from a node that has since been sent a second request, to replicate an existing copy. If
+    // that node became the coordinator, its response to the second request would be mistaken for the write's result.
+    if (ask == nullptr || ask->finishes || coordinator_of(*op).value != 0) return;
+    ops_.note_wait(turn, *op, *ask, ready.waited);
+    if (ops_.send(turn, from, wire::ForwardStart{ready.ref, ready.there})) {
+        ask->sent = turn.now.steady;
+        ask->is_covered = ask->is_late = ask->is_silent = false;
+        choose(turn, *op, from);
+        return ops_.park(id);
+    }
+    lost(turn, *op, from);
+}
+
+/// A fallback node is asked only if the replicas seem to be gone. If they are merely slow, it would wait for them too.
+void Forwarder::pass_by(const port::Turn& turn, Operation& op) {
+    const tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (op.candidates.empty() || table == nullptr) return;
+    if (!tables::is_owner(table->placement->walk(op.token), op.candidates.front().node)) {
+        if (!counts_fallback_nodes(op)) return;
+        bool waits = false;
+        for (ReplicaRequest& ask : op.asks) {
+            if (ask.state != ReplicaRequest::State::waiting || write_gives_up_at(ask) <= turn.now.steady ||
+                ops_.seems_gone(turn, ask.target.node))
+                continue;
+            ask.is_covered = false;  // Supervisor calls again when the time for this node is up.
+            waits = true;
+        }
+        if (waits) return;
+    }
+    (void)ask_next(turn, op);
+}
+
+void Forwarder::lost(const port::Turn& turn, Operation& op, NodeId node) {
+    kit::existing(op.awaited(node), "only an unanswered request can be lost").state = ReplicaRequest::State::no;
+    if (try_others(turn, op)) return ops_.park(op.id);
+    lifecycle_.refuse(turn, op.id, fail(Code::unavailable, "the connection to the coordinator of the write was lost"));
+}
+
+void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardResponse& answer) {
+    const base::SlotId id = ops_.id_of(answer.ref);
+    Operation* op = ops_.find(id);
+    ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
+    if (ask == nullptr) return;
+    ops_.note_wait(turn, *op, *ask, answer.waited);
+    // If the node was reported as silent, tell the failure detector that it has responded after all.
+    if (ask->is_silent) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
+    ask->state = answer.fault.none() ? ReplicaRequest::State::yes : ReplicaRequest::State::no;
+    if (!answer.fault.none()) {
+        // The failed node was asked only to replicate an existing copy, so the chosen coordinator may still succeed.
+        const NodeId coordinator = coordinator_of(*op);
+        if (coordinator.value != 0 && coordinator != from) {
+            if (ask_next(turn, *op) || op->awaits_replicas()) return ops_.park(id);
+            const View why = "the coordinator of the write cannot be reached";
+            return lifecycle_.refuse(turn, id, fail(Code::unavailable, std::string(why)));
+        }
+        if (answer.landed != wire::Landed::maybe) {
+            unchoose(*op);
+            if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
+            const auto code = static_cast<Code>(answer.fault.code);
+            const bool elsewhere = may_be_done_elsewhere(code) && answer.fault.reason != wire::Reason::quota_exceeded &&
+                                   !is_over_quota(context_.catalogue, *op, code);
+            if (elsewhere && try_others(turn, *op)) return ops_.park(id);
+        }
+    }
+    op->quorum.report(achieved_of(answer));
+    if (!answer.fault.none()) return lifecycle_.refuse(turn, id, rejection_of(answer));
+    port::Reply reply = reply_of(answer, values_);
+    lifecycle_.deliver(turn, id, reply);
+}
+
+}  // namespace ashlar::request

@@ -1,0 +1,236 @@
+#include "request/coordinator/read/quorum_read.h"
+
+#include <algorithm>
+
+#include "kit/checksum.h"
+#include "request/coordinator/operation/request_errors.h"
+#include "request/coordinator/plan/retries.h"
+#include "request/coordinator/read/degraded_read.h"
+
+namespace ashlar::request {
+namespace {
+
+constexpr std::optional<View> not_yet;
+
+/// Whether every request has been answered or is overdue, so that nothing better can be expected.
+bool has_only_silent_requests(const Operation& op) {
+    for (const ReplicaRequest& ask : op.asks)
+        if (ask.state == ReplicaRequest::State::waiting && !ask.is_silent) return false;
+    return true;
+}
+
+/// Counts the responses to the read before a strict write against the write's own consistency level.
+std::optional<Quorum> as_write_quorum(const Operation& op, const tables::ServedTable& table) {
+    auto needs = table.placement->needs(op.write_level, op.token);
+    if (!needs) return std::nullopt;
+    Quorum quorum;
+    quorum.init(std::move(*needs), 0, {}, false);
+    for (const ReplicaRequest& ask : op.asks) {
+        const View datacentre = table.placement->datacentre_of(ask.target.node);
+        quorum.ask(datacentre, false);
+        if (ask.state == ReplicaRequest::State::waiting) continue;
+        quorum.add(Quorum::Answer{ask.state == ReplicaRequest::State::yes, true, false, false, datacentre});
+    }
+    return quorum;
+}
+
+}  // namespace
+
+std::optional<View> QuorumRead::read_alone(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
+    const std::vector<Need>& groups = op.read_needs->groups;
+    const tables::Catalogue& catalogue = context_.catalogue;
+    const bool one = groups.size() == 1 && groups.front().count == 1;
+    if (!one || (!groups.front().datacentre.empty() && groups.front().datacentre != catalogue.seat().datacentre))
+        return std::nullopt;
+    if (catalogue.may_be_stale() || !catalogue.answers_for(table, TokenRange{op.token, op.token})) return std::nullopt;
+    const EntryKey key{op.token, op.table, op.key};
+    const auto held = replica_.read(turn, LocalRead{op.id, key, false});
+    if (!held || !held->ok) return std::nullopt;
+    context_.catalogue.loads().read(key);
+    port::Achieved achieved;
+    achieved.answered = achieved.owners = achieved.needed = 1;
+    achieved.replicas = table.placement->walk(op.token).owners;
+    achieved.epoch = table.placement->ring().epoch;
+    op.asks.clear();
+    op.quorum.drop_requirements();
+    op.quorum.report(achieved);
+    return held->entry;
+}
+
+Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operation& op) {
+    tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table == nullptr) return table_dropped();
+    for (;;) {
+        if (op.quorum.enough()) return std::optional<View>(op.gathered);
+        if (op.reading.has_substitutes && accept_degraded(turn, op, *table, Substitutes::with_key))
+            return std::optional<View>(op.gathered);
+        auto target = Operations::next_candidate(op, *table);
+        if (!target) break;
+        auto answer = ask(turn, op, *target);
+        if (!answer) continue;
+        count(op, op.asks.back(), *answer);
+        if (auto kept = keep(op, *table, *answer, op.asks.back().hash); !kept) return kept.error();
+    }
+    // This is the usual case: the pending responses are enough, and none of them is overdue.
+    const bool is_overdue = has_only_silent_requests(op);
+    if (!is_overdue && !op.quorum.impossible({})) {
+        (void)ops_.await_others(turn, op);
+        return not_yet;
+    }
+    if (ops_.await_others(turn, op)) return not_yet;
+    const std::vector<View> askable = ops_.candidate_datacentres(op);
+    const bool is_short = op.quorum.impossible(askable);
+    if (is_short && ops_.count_returned(op)) return advance(turn, op);
+    if (op.tolerates_partial_read()) {
+        if (!is_short || op.awaits_replicas()) return not_yet;
+        const bool heard = std::any_of(op.asks.begin(), op.asks.end(), [](const ReplicaRequest& ask) {
+            return ask.state != ReplicaRequest::State::no;
+        });
+        // At consistency level `any`, a write proceeds even if no replica has responded to its initial read.
+        if (heard || op.write_level.level == Level::any) return std::optional<View>(op.gathered);
+    } else if (op.reads_at_least_write_quorum()) {
+        const std::optional<Quorum> quorum = as_write_quorum(op, *table);
+        if (is_overdue && quorum && quorum->enough()) return std::optional<View>(op.gathered);
+        if (op.awaits_replicas() && (!is_short || (quorum && !quorum->impossible({})))) return not_yet;
+    } else {
+        const Substitutes which = op.avoids_degraded ? Substitutes::with_key : Substitutes::all;
+        if (is_overdue && op.reading.has_substitutes && accept_degraded(turn, op, *table, which))
+            return std::optional<View>(op.gathered);
+        if (op.awaits_replicas() && !with_substitutes(op, *table, which).impossible(askable)) return not_yet;
+        if (op.reading.has_substitutes && with_substitutes(op, *table, which).enough()) return no_replica_knows(*table);
+    }
+    return too_few(op, "have complete data for its range");
+}
+
+std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation& op, const tables::Target& target) {
+    tables::ServedTable& table = context_.catalogue.at(op.table);
+    op.asks.push_back(ReplicaRequest{target, turn.now.steady});
+    if (ops_.reads_both_rings(op)) op.asks.back().sides = table.placement->sides(op.token, target.node);
+    op.quorum.ask(table.placement->datacentre_of(target.node), false, op.asks.back().sides);
+    EntryKey key{op.token, op.table, op.key};
+    if (target.node == context_.catalogue.self()) {
+        const bool complete = context_.catalogue.answers_for(table, TokenRange{op.token, op.token});
+        context_.catalogue.loads().read(key);
+        return replica_.read(turn,
+                             LocalRead{op.id, key, true, complete, op.deadline, context_.catalogue.may_be_stale()});
+    }
+    // Once an entry has been received, a hash is enough to tell whether another replica holds the same.
+    op.asks.back().digest = op.reading.gathered_hash != 0;
+    wire::ReadRequest ask{ops_.ref_of(op.id), op.term, key, op.asks.back().digest, op.deadline - turn.now.steady};
+    if (op.may_repeat) {
+        ask.checks_retry = true;
+        ask.request = op.request;
+        ask.request_age = age_of_request(op, turn.now.wall);
+    }
+    if (ops_.send(turn, target.node, ask)) return std::nullopt;
+    return LocalReadResult{false, not_asked(), {}, false, 0};
+}
+
+void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
+    // A replica's response counts only if the replica has complete data, because it might otherwise have lost a write
+    // that it acknowledged. The exception is the new replica of a moving partition, which is asked only for its recent
+    // writes (ReadOptions::both_rings). For the read before a write, a fallback node counts if it has the key.
+    bool holds = !answer.entry.empty() || answer.hash != 0;
+    bool counts =
+        answer.ok && (ask.target.owner() ? answer.complete || ask.sides == ring::wanted_side : holds && op.writes());
+    if (!counts && answer.ok && !op.strict && !op.writes()) op.reading.has_substitutes = true;
+    ask.returned = counts && ask.target.owner() && answer.returned && !op.reading.counts_returned;
+    if (!answer.ok) op.trouble = answer.error;
+    ask.hash = answer.hash;
+    // If other replicas are read too, this node's own entry needs a hash for the comparison with theirs.
+    if (ask.hash == 0 && holds && (op.asks.size() > 1 || op.quorum.achieved().needed > 1))
+        ask.hash = kit::checksum(answer.entry);
+    using State = ReplicaRequest::State;
+    ops_.count_read(op, ask, counts && !ask.returned ? State::yes : answer.ok ? State::lacks : State::no);
+    if (!answer.ok) (void)add_stand_in(op, ask.target);
+}
+
+/// Reads also try fallback nodes, because these receive the writes of a silent replica before it is marked down. At
+/// most as many are asked as there are replicas, or else a missing key would be looked for on every node. Those that
+/// fail or stay silent are not counted.
+bool QuorumRead::add_stand_in(Operation& op, const tables::Target& absent) {
+    // A scan cannot use fallback nodes, because only replicas hold the whole range.
+    if (op.strict || op.stage() != Stage::reading) return false;
+    std::vector<NodeId> asked;
+    std::uint32_t stand_ins = 0;
+    auto note = [&](const tables::Target& target, bool has_failed) {
+        asked.push_back(target.node);
+        if (!target.owner() && !has_failed) ++stand_ins;
+    };
+    for (const ReplicaRequest& ask : op.asks) note(ask.target, ask.is_silent || ask.state == ReplicaRequest::State::no);
+    for (const tables::Target& candidate : op.candidates) note(candidate, false);
+    const Walk& walk = context_.catalogue.at(op.table).placement->walk(op.token);
+    if (stand_ins >= walk.owners) return false;
+    const tables::Target next =
+        tables::next_stand_in(walk, absent.owner() ? absent.node : absent.absent, context_.health, asked);
+    if (next.node.value == 0) return false;
+    op.candidates.push_back(next);
+    return true;
+}
+
+Result<void> QuorumRead::keep(Operation& op, const tables::ServedTable& table, const LocalReadResult& answer,
+                              std::uint64_t hash) {
+    if (!answer.ok || answer.entry.empty() || View(op.gathered) == answer.entry) return {};
+    const std::size_t bytes = op.gathered.size() + answer.entry.size();
+    if (bytes > affordable_value_bytes(context_.limits)) {
+        op.large_claim.reset();
+        auto claim = replica_.large_entries().claim(bytes);
+        if (!claim) return claim.error();
+        op.large_claim = std::move(*claim);
+    }
+    if (op.gathered.empty()) {
+        op.gathered.assign(answer.entry);
+        op.reading.gathered_hash = hash != 0 ? hash : kit::checksum(op.gathered);
+        return {};
+    }
+    auto joined = table.resolver.resolver->join(op.gathered, answer.entry);
+    if (!joined) return joined.error();
+    op.gathered = std::move(*joined);
+    op.reading.gathered_hash = kit::checksum(op.gathered);
+    op.quorum.mark_merged();
+    return {};
+}
+
+Result<bool> QuorumRead::count_response(const port::Turn& turn, Operation& op, NodeId from,
+                                        const LocalReadResult& answer) {
+    const tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table == nullptr) return table_dropped();
+    ReplicaRequest* ask = op.awaited(from);
+    if (ask == nullptr) return false;
+    bool other = answer.ok && ask->digest && answer.hash != 0 && answer.hash != op.reading.gathered_hash;
+    if (other) {
+        // The replica holds a different entry, so the entry itself is needed.
+        ask->digest = false;
+        wire::ReadRequest whole{ops_.ref_of(op.id), op.term, EntryKey{op.token, op.table, op.key}, false,
+                                op.deadline - turn.now.steady};
+        if (ops_.send(turn, from, whole)) return false;
+    }
+    count(op, *ask, other ? LocalReadResult{false, not_asked(), {}, true, 0} : answer);
+    if (auto kept = keep(op, *table, answer, ask->hash); !kept) return kept.error();
+    return true;
+}
+
+bool QuorumRead::is_any_behind(const Operation& op, bool shows_value) {
+    return op.asks.size() > 1 && std::ranges::any_of(op.asks, [&](const ReplicaRequest& ask) {
+               return ask.state == ReplicaRequest::State::yes &&
+                      is_behind(ask.hash, op.reading.gathered_hash, shows_value);
+           });
+}
+
+void QuorumRead::repair_replicas(const port::Turn& turn, Operation& op, View entry, bool shows_value) {
+    if (op.asks.size() < 2 || entry.empty()) return;
+    EntryKey key{op.token, op.table, op.key};
+    for (const ReplicaRequest& ask : op.asks) {
+        const bool holds = ask.state == ReplicaRequest::State::yes || ask.returned;
+        if (!holds || !ask.target.owner() || !is_behind(ask.hash, op.reading.gathered_hash, shows_value)) continue;
+        repairs_.add();
+        if (ask.target.node == context_.catalogue.self()) {
+            (void)replica_.write(turn, LocalWrite{op.id, key, entry, Sync::interval, {}});
+            continue;
+        }
+        wire::WriteRequest repair{wire::Ref{0}, op.term, key, entry, Sync::interval, {}, seconds(5)};
+        (void)ops_.send(turn, ask.target.node, repair);
+    }
+}
+
+}  // namespace ashlar::request

@@ -1,0 +1,218 @@
+#include "request/coordinator/write/quorum_write.h"
+
+#include <algorithm>
+
+#include "request/coordinator/operation/request_errors.h"
+
+namespace ashlar::request {
+namespace {
+
+/// Whether a fallback node would not count in place of this remote replica, but could for one in its own data centre.
+/// It then stays free in case such a replica fails, and the coordinator keeps the hint.
+bool is_kept_free(const Quorum& quorum, const ring::Placement& placement, const tables::Target& fallback) {
+    const View own = placement.datacentre_of(fallback.node);
+    return own != placement.datacentre_of(fallback.absent) && !quorum.awaits({}) && quorum.awaits(own);
+}
+
+}  // namespace
+
+/// Counts a large entry against the budget. A write that may already have been applied is never stopped by that.
+Result<void> QuorumWrite::claim_memory(Operation& op, View entry) {
+    // The write's own value was counted when the write was admitted.
+    const std::uint64_t admitted = op.value.size() + affordable_value_bytes(context_.limits);
+    if (entry.size() <= std::min<std::uint64_t>(admitted, context_.limits.entry_bytes) || op.writing.applied) return {};
+    op.large_claim.reset();
+    auto claim = replica_.large_entries().claim(op.gathered.size() + entry.size());
+    if (!claim) return claim.error();
+    op.large_claim = std::move(*claim);
+    return {};
+}
+
+Result<void> QuorumWrite::begin(const port::Turn& turn, Operation& op, tables::ServedTable& table, View entry) {
+    op.enter(Stage::writing);
+    const Walk& walk = table.placement->writers(op.token);
+    ops_.begin_quorum(op, op.write_needs, table, walk, TokenRange{op.token, op.token});
+    for (const tables::Target& target : ops_.writers(table, walk)) {
+        if (!target.owner() && is_kept_free(op.quorum, *table.placement, target)) continue;
+        op.asks.push_back(ReplicaRequest{target, turn.now.steady});
+        op.quorum.ask(datacentre_of(table, target), !target.owner(), sides_of(table, op, target));
+    }
+    op.candidates.clear();
+    // The entry is copied even if too few replicas are up. An attempt under the previous ring may have reached some
+    // replicas, and the others then need hints.
+    if (context_.catalogue.ring()->members.size() > 1 || op.asks.size() > 1) {
+        if (auto claimed = claim_memory(op, entry); !claimed) {
+            op.asks.clear();
+            return claimed;
+        }
+        op.entry.assign(entry);
+    }
+    op.trouble = {};
+    if (!op.quorum.impossible({})) return {};
+    op.asks.clear();
+    return too_few(op, {});
+}
+
+Result<void> QuorumWrite::write_here(const port::Turn& turn, Operation& op, View entry) {
+    const NodeId self = context_.catalogue.self();
+    const auto own = std::find_if(op.asks.begin(), op.asks.end(),
+                                  [self](const ReplicaRequest& ask) { return ask.target.node == self; });
+    if (own == op.asks.end()) return {};
+    return write_at(turn, op, static_cast<std::size_t>(own - op.asks.begin()), entry);
+}
+
+/// `place` is the index of this node's own request in `op.asks`.
+Result<void> QuorumWrite::write_at(const port::Turn& turn, Operation& op, std::size_t place, View entry) {
+    EntryKey key{op.token, op.table, op.key};
+    context_.catalogue.loads().write(key, entry.size());
+    // If this node is a fallback node, it also stores a hint.
+    auto answer =
+        replica_.write(turn, LocalWrite{op.id, key, entry, op.sync, op.asks[place].target.absent, op.lookup.seen_at});
+    if (answer && !answer->ok) return answer->error;
+    op.writing.applied = true;
+    // Only a client's request ID is remembered, because clients never retry with an ID that a node generated.
+    if (op.has_client_id())
+        recent_.add(name_of(op),
+                    {replica_.applied(), op.writing.made, op.written, op.writing.found, op.stamp, what_of(op)},
+                    turn.now.steady);
+    ops_.release_key(op);
+    if (answer) count(op, op.asks[place], *answer);
+    return {};
+}
+
+void QuorumWrite::replace_own_copy(const port::Turn& turn, Operation& op, const Error& why) {
+    ReplicaRequest* own = op.awaited(context_.catalogue.self());
+    if (own == nullptr) return;
+    const tables::Target target = own->target;
+    count(op, *own, LocalWriteResult{false, why, false});
+    ask_stand_in(turn, op, target);
+}
+
+void QuorumWrite::cover(const port::Turn& turn, Operation& op, tables::Target silent) {
+    const tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table != nullptr && op.quorum.awaits(datacentre_of(*table, silent))) ask_stand_in(turn, op, silent);
+}
+
+wire::WriteRequest QuorumWrite::to_message(const port::Turn& turn, const Operation& op,
+                                           const tables::Target& target) const {
+    wire::WriteRequest ask;
+    ask.ref = ops_.ref_of(op.id);
+    ask.epoch = op.term;
+    ask.key = EntryKey{op.token, op.table, op.key};
+    ask.entry = op.entry;
+    ask.sync = op.sync;
+    ask.absent = target.absent;
+    ask.left = op.deadline - turn.now.steady;
+    return ask;
+}
+
+void QuorumWrite::write_there(const port::Turn& turn, Operation& op, std::size_t place) {
+    const tables::Target target = op.asks[place].target;
+    op.asks[place].is_unsent = false;
+    if (ops_.send(turn, target.node, to_message(turn, op, target))) {
+        op.writing.applied = true;
+        if (!context_.health.near(target.node, context_.catalogue.self())) far_copies_.add();
+        return;
+    }
+    // A bulky entry waits for the queue to drain, but leaves half of its time for a fallback node.
+    const Instant now = turn.now.steady;
+    if (op.entry.size() > bulky_entry_bytes && context_.health.state(target.node) == PeerState::alive &&
+        now - op.asks[place].sent < op.deadline - now) {
+        constexpr Duration pause = milliseconds(10);
+        op.asks[place].is_unsent = true;
+        op.writing.send_at = now + pause;
+        return ops_.park(op.id);
+    }
+    count(op, op.asks[place], LocalWriteResult{false, not_asked(), false});
+    ask_stand_in(turn, op, target);
+}
+
+void QuorumWrite::send_unsent(const port::Turn& turn, Operation& op) {
+    const std::size_t asked = op.asks.size();
+    for (std::size_t i = 0; i < asked; ++i)
+        if (op.asks[i].is_unsent && op.asks[i].state == ReplicaRequest::State::waiting) write_there(turn, op, i);
+}
+
+/// Asks the next fallback node to store a hint for a replica that did not store the write.
+void QuorumWrite::ask_stand_in(const port::Turn& turn, Operation& op, const tables::Target& failed) {
+    tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table == nullptr) return;
+    std::vector<NodeId> asked;
+    for (const ReplicaRequest& ask : op.asks) asked.push_back(ask.target.node);
+    NodeId owner = failed.owner() ? failed.node : failed.absent;
+    tables::Target next = tables::next_stand_in(table->placement->writers(op.token), owner, context_.health, asked);
+    if (next.node.value == 0) return;
+    if (is_kept_free(op.quorum, *table->placement, next)) return;
+    op.asks.push_back(ReplicaRequest{next, turn.now.steady});
+    op.quorum.ask(datacentre_of(*table, next), true, sides_of(*table, op, next));
+    std::size_t place = op.asks.size() - 1;
+    if (next.node != context_.catalogue.self()) return write_there(turn, op, place);
+    if (auto kept = write_at(turn, op, place, op.entry); !kept)
+        count(op, op.asks[place], LocalWriteResult{false, kept.error(), false});
+}
+
+std::optional<LocalWriteResult> QuorumWrite::confirm(const port::Turn& turn, Operation& op, tables::ServedTable& table,
+                                                     Sequence sequence) {
+    ops_.release_key(op);
+    op.enter(Stage::writing);
+    op.writing.applied = true;
+    ops_.begin_quorum(op, op.write_needs, table, table.placement->writers(op.token), TokenRange{op.token, op.token});
+    const NodeId self = context_.catalogue.self();
+    op.quorum.ask(table.placement->datacentre_of(self), false);
+    op.asks.push_back(ReplicaRequest{tables::Target{self, {}}, turn.now.steady});
+    return replica_.confirm(turn, op.id, sequence, op.sync);
+}
+
+void QuorumWrite::count(Operation& op, ReplicaRequest& ask, const LocalWriteResult& answer) {
+    tables::ServedTable* table = context_.catalogue.find(op.table);
+    View datacentre = table == nullptr ? View{} : datacentre_of(*table, ask.target);
+    ask.state = answer.ok ? ReplicaRequest::State::yes : ReplicaRequest::State::no;
+    if (!answer.ok) op.trouble = answer.error;
+    const ring::Sides sides = table == nullptr ? ring::both_sides : sides_of(*table, op, ask.target);
+    op.quorum.add(Quorum::Answer{answer.ok, ask.target.owner(), answer.synced, !ask.target.owner(), datacentre, sides});
+}
+
+bool QuorumWrite::count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer) {
+    ReplicaRequest* ask = op.awaited(from);
+    if (ask == nullptr) return false;
+    tables::Target target = ask->target;
+    count(op, *ask, answer);
+    if (!answer.ok && from != context_.catalogue.self()) {
+        write_directly(turn, op, from);
+        ask_stand_in(turn, op, target);
+    }
+    return true;
+}
+
+std::vector<NodeId> QuorumWrite::without_write(const Operation& op, bool ended) const {
+    std::vector<NodeId> out;
+    tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (!op.is_writing() || !op.writing.applied || op.entry.empty() || table == nullptr) return out;
+    const Walk& walk = table->placement->writers(op.token);
+    for (std::uint32_t i = 0; i < walk.owners; ++i) {
+        const NodeId owner = walk.nodes[i];
+        const bool held = std::any_of(op.asks.begin(), op.asks.end(), [&](const ReplicaRequest& ask) {
+            const bool has =
+                ask.state == ReplicaRequest::State::yes || (!ended && ask.state == ReplicaRequest::State::waiting);
+            return has && (ask.target.node == owner || ask.target.absent == owner);
+        });
+        if (!held && owner != context_.catalogue.self()) out.push_back(owner);
+    }
+    return out;
+}
+
+void QuorumWrite::keep_hints(const port::Turn& turn, const Operation& op) {
+    const NodeId self = context_.catalogue.self();
+    for (NodeId owner : without_write(op, true)) {
+        // The hint can refer to this node's own copy only if this node is still a replica and has stored the write.
+        const Walk& walk = context_.catalogue.at(op.table).placement->writers(op.token);
+        const bool here = tables::is_owner(walk, self) &&
+                          std::any_of(op.asks.begin(), op.asks.end(), [self](const ReplicaRequest& ask) {
+                              return ask.target.node == self && ask.state != ReplicaRequest::State::no;
+                          });
+        hints_.store(owner, EntryKey{op.token, op.table, op.key}, op.entry, here);
+        syncs_.note(turn, Sync::interval);
+    }
+}
+
+}  // namespace ashlar::request
