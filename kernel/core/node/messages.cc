@@ -1,6 +1,6 @@
 // Routes each event, message from another node and admin call to the component that handles it.
 #include "node/components.h"
-#include "request/coordinator/operation/operation.h"
+#include "request/coordinator/operation/request_errors.h"
 
 namespace ashlar::node {
 namespace {

@@ -13,4 +13,6 @@ kernel_sources += files(
   'scan/scan_work.cc', 'scan/scanned_entries.cc',
   'versions/client_context.cc', 'versions/common_protocol.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
   'admin/table_rename.cc', 'scan/range_reader.cc', 'coordinator/read/degraded_read.cc',
+  'coordinator/operation/replica_choice.cc', 'coordinator/operation/silence.cc', 'coordinator/operation/wait_notes.cc',
+  'coordinator/plan/plan_phase.cc', 'coordinator/rules/judge_retry.cc', 'coordinator/rules/plan_write.cc',
 )

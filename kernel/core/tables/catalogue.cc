@@ -41,6 +41,10 @@ void Catalogue::serve(std::vector<port::Table> tables, std::shared_ptr<const rin
         served.separator = ring::separator_of(table.group_by);
         if (served.separator) separators[table.id] = *served.separator;
         if (const LoadedResolver* loaded = resolver(table.resolver)) served.resolver = *loaded;
+        served.rules = {.is_read_only = table.read_only,
+                        .accepts_blind_puts = table.blind_puts,
+                        .is_last_write_wins = served.resolver.stamps_decide(),
+                        .numbers_per_key = (served.resolver.capabilities & per_key_counters) != 0};
         std::vector<Replication> replications = replications_of(table, topology_->move());
         const auto same =
             std::ranges::find(alike, replications, &std::pair<std::vector<Replication>, std::size_t>::first);

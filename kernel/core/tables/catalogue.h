@@ -23,6 +23,7 @@
 #include "tables/missing_ranges.h"
 #include "tables/replica_orders.h"
 #include "tables/table_usage.h"
+#include "tables/write_rules.h"
 
 namespace ashlar::tables {
 
@@ -30,6 +31,7 @@ struct ServedTable {
     const port::Table* table = nullptr;
     std::size_t position = 0;  ///< The table's index in Agreed::tables.
     LoadedResolver resolver;
+    WriteRules rules;
     ring::Separator separator;
     // Shared by all tables with the same replication.
     std::shared_ptr<ring::Placement> placement;

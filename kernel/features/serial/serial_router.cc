@@ -6,6 +6,7 @@
 #include "kit/hash.h"
 #include "kit/request_id.h"
 #include "kit/text.h"
+#include "request/coordinator/admit/admission.h"
 #include "request/coordinator/operation/request_errors.h"
 
 namespace ashlar::serial {
@@ -129,7 +130,7 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
         op.trouble = fail(Code::timed_out, "the leader of the key is not responding");
     }
     for (;;) {
-        op.writing.applied = op.serial.repeated;
+        op.outcome.may_be_applied = op.serial.repeated;
         const auto request = request_of(turn, op);
         if (!request) return lifecycle_.refuse(turn, op.id, request::about_context(request.error()));
         const NodeId leader = choose(turn, op, table);
@@ -139,7 +140,7 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
                 turn, op.id,
                 op.trouble.detail.empty() ? fail(Code::unavailable, "no replica of the key is up") : op.trouble);
         op.asks.push_back(ReplicaRequest{tables::Target{leader, {}}, turn.now.steady});
-        op.writing.applied = op.writes();
+        op.outcome.may_be_applied = op.writes();
         if (leader == parts_.catalogue.self()) return leader_.hear(turn, leader, *request);
         if (ops_.send(turn, leader, *request)) break;
         op.asks.back().state = ReplicaRequest::State::no;
@@ -179,7 +180,7 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const SerialRespons
     op->asks.back().state = ReplicaRequest::State::no;
     if (response.outcome == Outcome::done || response.outcome == Outcome::refused) return reply(turn, *op, response);
     op->serial.repeated = op->serial.repeated || (op->writes() && response.may_have_landed);
-    op->writing.applied = op->serial.repeated && !response.is_id_reused();
+    op->outcome.may_be_applied = op->serial.repeated && !response.is_id_reused();
     const Error error = response.fault.none() ? fail(Code::corrupt, "the leader rejected the request without a reason")
                                               : response.fault.error();
     if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, {error, response.fault.reason});
@@ -200,10 +201,10 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const SerialResp
     // A restore does not overwrite a key that already has a value. As in other tables, that is not an error.
     const bool fills_gap = op.written_at.us != 0 && !op.overwrite && !op.has_context();
     const bool has_result = response.result.outcome != wire::IncrementResult::Outcome::none;
-    const bool must_apply = op.call == port::Call::put || op.call == port::Call::remove ||
-                            (op.call == port::Call::increment && !has_result);
+    const bool must_apply =
+        op.call == port::Call::put || op.is_remove() || (op.call == port::Call::increment && !has_result);
     if (!is_done && !fills_gap && must_apply) {
-        op.writing.applied = false;
+        op.outcome.may_be_applied = false;
         return lifecycle_.refuse(
             turn, op.id,
             fail(Code::conflict,

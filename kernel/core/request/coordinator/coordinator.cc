@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "request/coordinator/admit/admission.h"
 #include "request/coordinator/operation/request_errors.h"
+#include "request/mirror/mirror_rules.h"
 
 namespace ashlar::request {
 namespace {
@@ -34,26 +36,32 @@ Error no_module_for(const char* feature) {
 
 }  // namespace
 
-Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works, RangeReader& ranges,
-                         tables::GroupCommit& syncs, DotCounters& dots, const ledger::Changes& changes,
-                         member::Members& members, tables::HintStore& hints, Meter& meter, std::uint64_t run_id)
+void ReadListener::reply(const port::Turn&, const Operation& op, port::Reply& reply) {
+    found(op.ticket, reply.item);
+}
+
+void ReadListener::refuse(const port::Turn&, const Operation& op, const port::Rejection& why) {
+    failed(op.ticket, why.error);
+}
+
+Coordinator::Coordinator(CoordinatorContext context, StorageEngine& engine, port::Works& works, RangeReader& ranges,
+                         tables::GroupCommit& syncs, const ledger::Changes& changes, tables::HintStore& hints,
+                         Meter& meter, std::uint64_t run_id)
     : context_(context),
-      members_(members),
       requests_(meter.status_only("request_orders")),
       replica_(engine, works, syncs, hints, context_.limits, *this),
-      ops_(context_, syncs, members, meter, run_id),
-      common_protocol_(changes, members),
-      quorum_write_(context_, ops_, replica_, syncs, hints, context_.requests.coordinated, meter),
-      forwarder_(context_, members, ops_, *this, meter, run_id),
-      replies_(context_, ops_, quorum_write_, forwarder_, meter),
-      touch_(context_, common_protocol_, replies_, meter),
-      writes_(context_, ops_, *this, quorum_write_, forwarder_, replies_, touch_),
-      retries_(context_, *this, engine, writes_, meter),
-      versions_(context_, *this, engine, replica_, dots, RecordKeeping(changes, members, context_.limits), forwarder_,
-                retries_, writes_, meter),
-      reads_(context_, ops_, *this, replica_, replies_, touch_, retries_, versions_, writes_, meter),
+      ops_(context_, syncs, meter, run_id),
+      common_protocol_(changes, context_.members),
+      quorum_write_(context_, ops_, replica_, syncs, hints, meter),
+      forwarder_(context_, ops_, *this, meter, run_id),
+      replies_(context_, ops_, forwarder_, meter),
+      writes_(context_, ops_, *this, quorum_write_, forwarder_, replies_),
+      touch_(context_, common_protocol_, ops_, *this, writes_, replies_, meter),
+      plans_(context_, *this, engine, replica_, RecordKeeping(changes, context_.members, context_.limits),
+             {forwarder_, writes_, replies_}, meter),
+      reads_(context_, ops_, *this, replica_, meter),
       scans_(context_, engine, works, ranges, ops_, *this),
-      supervisor_(context_, members, ops_, *this, {reads_, versions_, writes_, scans_, forwarder_}, meter) {}
+      supervisor_(context_, ops_, *this, {reads_, plans_, writes_, scans_, forwarder_}, meter) {}
 
 void Coordinator::begin(const port::Turn& turn) {
     const Ring& ring = *context_.catalogue.ring();
@@ -85,7 +93,7 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     tables::ServedTable* const table = context_.catalogue.find(request.table);
     if (auto why = admit_request(context_, turn, request, table)) {
         if (why->error.code == Code::not_found && turn.now.steady < early_until_ + catching_up_most &&
-            knows_of_later_epoch(members_, *context_.catalogue.ring()))
+            knows_of_later_epoch(context_.members, *context_.catalogue.ring()))
             why = fail(Code::unavailable,
                        "this node has just started and has not received the latest table definitions yet");
         return replies_.refuse(turn, request.ticket, *why);
@@ -202,19 +210,33 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
             return protocol_ != nullptr ? protocol_->route(turn, op, *table)
                                         : refuse(turn, id, no_module_for("serial tables"));
         if (forwarder_.forward(turn, op, *table)) return;
-        // Under last-write-wins, a retry would also replace a write that has not reached this node.
-        if (op.may_repeat && table->resolver.stamps_decide()) op.retry.needs_read = !op.replaces_found();
     }
     if (ops_.wait_for_key(op)) return;
-    const bool may_read = !op.forwarding.only_finishes;
-    if (op.doubted && may_read) return reads_.begin(turn, op);
-    if (op.writes() && op.has_client_id()) {
-        const Retries::Match match = retries_.match_recent(turn, op);
-        if (match == Retries::Match::needs_entry) return versions_.resend(turn, op);
-        if (match == Retries::Match::handled) return;
-    }
-    if (op.reads_first() && may_read) return reads_.begin(turn, op);
-    versions_.begin(turn, op);
+    if (op.is_context_doubted) return reads_.begin(turn, op);
+    if (op.writes() && op.request.given() && plans_.answer_from_memory(turn, op)) return;
+    op.reads_first() ? reads_.begin(turn, op) : plans_.begin(turn, op);
+}
+
+void Coordinator::read_finished(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own) {
+    if (found.reading != nullptr) plans_.observe_stamps(turn, op, context_.catalogue.at(op.table), *found.reading);
+    if (Touch::is_wanted(op) && touch_.begin(turn, op, found, is_own)) return;
+    reads_.repair_replicas(turn, op, found);
+    if (op.is_context_doubted) return confirm_context(turn, op, found);
+    if (op.writes()) return plans_.continue_after_read(turn, op, found, is_own);
+    replies_.send_found(turn, op, found.reading);
+    answered(turn, op.id);
+}
+
+/// Checks a write's suspicious causal context against the entry that was read for this purpose. The write is routed
+/// again if the entry confirms the context's counters, and is rejected otherwise.
+void Coordinator::confirm_context(const port::Turn& turn, Operation& op, const FoundEntry& found) {
+    const View held = found.reading == nullptr ? View{} : View(found.reading->context);
+    if (auto proven = admit_counters(context_, op.seen, held); !proven)
+        return refuse(turn, op.id, about_context(proven.error()));
+    op.is_context_doubted = false;
+    const base::SlotId id = ops_.rename(op.id);
+    proceed(turn, id);
+    ops_.park(id);
 }
 
 void Coordinator::read_done(const port::Turn& turn, base::SlotId id, const LocalReadResult& answer) {
@@ -224,7 +246,7 @@ void Coordinator::read_done(const port::Turn& turn, base::SlotId id, const Local
     // lookup. That result is older than the lookup's, so a version built on it could replace a newer write.
     if (answer.is_lookup && (op->stage() == Stage::looking_up || op->stage() == Stage::resending)) {
         op->waits.note(turn, answer.began, wire::WaitCause::disk);
-        versions_.continue_after_lookup(turn, *op, answer);
+        plans_.continue_after_lookup(turn, *op, answer);
     } else if (!answer.is_lookup && op->stage() == Stage::reading) {
         op->waits.note(turn, answer.began, wire::WaitCause::disk);
         reads_.count_response(turn, *op, context_.catalogue.self(), answer);
@@ -248,8 +270,8 @@ void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& 
 
 void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const port::Rejection& why) {
     Operation& op = ops_.at(id);
-    if (op.scanning.segment.given()) return scans_.end_segment(turn, op, why.error);
-    op.is_touching() && !op.read_options.writes_back ? touch_.reply(turn, op, false) : op.target->refuse(turn, op, why);
+    if (op.stage() == Stage::reading_segment) return scans_.end_segment(turn, op, why.error);
+    op.target->refuse(turn, op, why);
     answered(turn, id);
 }
 
@@ -257,7 +279,7 @@ void Coordinator::answered(const port::Turn& turn, base::SlotId id) {
     Operation& op = ops_.at(id);
     kit::invariant(op.stage() != Stage::completing, "a request is answered only once");
     ops_.release_key(op);
-    if (op.stage() != Stage::writing || !op.writing.applied || !op.awaits_replicas()) return finish(turn, id);
+    if (op.stage() != Stage::writing || !op.outcome.may_be_applied || !op.awaits_replicas()) return finish(turn, id);
     if (!ops_.begin_completing(op)) return finish(turn, id);
     // At most limits.requests_in_flight answered writes keep waiting for replicas, so that a stalled replica cannot
     // exhaust the memory. Beyond that, the oldest write stops waiting and stores a hint for the replica.
@@ -284,7 +306,7 @@ bool Coordinator::has_writes() {
         // A queued write will be forwarded if this node is no longer a replica of its key.
         const bool is_made_here =
             op->stage() != Stage::queued && op->stage() != Stage::forwarded && op->stage() != Stage::with_leader;
-        if (op->touch.us != 0 || op->read_options.writes_back || (op->writes() && is_made_here)) return true;
+        if (Touch::is_wanted(*op) || (op->writes() && is_made_here)) return true;
     }
     return false;
 }

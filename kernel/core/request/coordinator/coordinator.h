@@ -1,15 +1,20 @@
-// Admits client requests, routes each to the part that serves it, and ends it.
+// Admits client requests, passes each through its stages, and ends it. Begin reading at Coordinator::proceed().
 //
 // One node coordinates a request for all replicas of its key. Whatever memory can answer is answered within the step.
-// Every other request waits in a slot of Operations, in one of the stages of stage.h, and these parts move it on:
+// Every other request waits as an Operation (operation/), until a response or a timer moves it on. Each stage has a
+// directory, and a write passes through them in this order:
 //
-//   ReadPhase      reads a quorum, and acts on the result     Touch            extends a TTL during a get
-//   VersionMaker   builds the entry of a write                Forwarder        passes a write to a replica of its key
-//   Retries        recognises a retried write                 ScanCoordinator  serves scans
-//   WritePhase     writes to a quorum                         TableProtocol    serves serial tables, in a module
-//   Supervisor     handles deadlines, slow replicas, lost connections and new rings
+//   admit/     validates the request
+//   forward/   passes the write to a replica of its key, if this node is none
+//   read/      reads a quorum, if the write replaces what it finds; a get goes from here to its reply
+//   plan/      gathers facts, asks the pure functions in rules/ whether to apply the write, and creates its version
+//   write/     writes to a quorum
+//   reply/     answers the client
 //
-// The parts call back only through RequestLifecycle. All of them run on the event loop. The protocol follows DeCandia
+// Supervisor handles deadlines, slow replicas, lost connections and new rings. Scans, touches, mirrors and the slow log
+// have directories beside this one, and a module serves serial tables (TableProtocol).
+//
+// The stages call back only through RequestLifecycle. All of them run on the event loop. The protocol follows DeCandia
 // et al., "Dynamo", SOSP 2007, sections 4.5 and 5.
 #pragma once
 
@@ -20,7 +25,7 @@
 #include "request/coordinator/client_calls.h"
 #include "request/coordinator/internal_reads.h"
 #include "request/coordinator/supervisor.h"
-#include "request/mirror/mirror_rules.h"
+#include "request/touch/touch.h"
 
 namespace ashlar::request {
 
@@ -29,9 +34,9 @@ class Coordinator final : public InternalReads,
                           private LocalReplica::Listener,
                           private RequestLifecycle {
 public:
-    Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works, RangeReader& ranges,
-                tables::GroupCommit& syncs, DotCounters& dots, const ledger::Changes& changes, member::Members& members,
-                tables::HintStore& hints, Meter& meter, std::uint64_t run_id);
+    Coordinator(CoordinatorContext context, StorageEngine& engine, port::Works& works, RangeReader& ranges,
+                tables::GroupCommit& syncs, const ledger::Changes& changes, tables::HintStore& hints, Meter& meter,
+                std::uint64_t run_id);
 
     void connect(WaitingCalls& calls) override { waiting_calls_ = &calls; }
     void connect(TableProtocol& protocol) override { protocol_ = &protocol; }
@@ -89,6 +94,8 @@ private:
     void begin_batch(const port::Turn& turn, tables::ServedTable& table, const port::Request& request);
     void begin_internal_read(const port::Turn& turn, const InternalRead& read, port::Request& request);
     void proceed(const port::Turn& turn, base::SlotId id) override;
+    void read_finished(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own) override;
+    void confirm_context(const port::Turn& turn, Operation& op, const FoundEntry& found);
     void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) override;
     void refuse(const port::Turn& turn, base::SlotId id, const port::Rejection& why) override;
     void answered(const port::Turn& turn, base::SlotId id) override;
@@ -99,8 +106,7 @@ private:
     port::Objection admit(const port::Turn& turn, tables::ServedTable& table, const port::Request& request,
                           Operation& op);
 
-    AdmissionContext context_;
-    member::Members& members_;
+    CoordinatorContext context_;
     Meter::Counter& requests_;
     WaitingCalls* waiting_calls_ = nullptr;
     TableProtocol* protocol_ = nullptr;
@@ -111,10 +117,9 @@ private:
     QuorumWrite quorum_write_;
     Forwarder forwarder_;
     Replies replies_;
-    Touch touch_;
     WritePhase writes_;
-    Retries retries_;
-    VersionMaker versions_;
+    Touch touch_;
+    PlanPhase plans_;
     ReadPhase reads_;
     ScanCoordinator scans_;
     Supervisor supervisor_;

@@ -3,19 +3,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
 #include "request/coordinator/operation/silence.h"
 
 namespace ashlar::request {
 
-Supervisor::Supervisor(const AdmissionContext& context, member::Members& members, Operations& ops,
-                       RequestLifecycle& lifecycle, Parts parts, Meter& meter)
+Supervisor::Supervisor(const CoordinatorContext& context, Operations& ops, RequestLifecycle& lifecycle, Parts parts,
+                       Meter& meter)
     : context_(context),
-      members_(members),
       ops_(ops),
       lifecycle_(lifecycle),
       parts_(parts),
-      unanswered_(members),
+      unanswered_(context.members),
       timeouts_(meter.status_only("request_timeouts")),
       speculations_(meter.metric("ashlar_speculative_reads_total",
                                  "Reads that were sent to an additional replica because one was slow.",
@@ -36,18 +36,18 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
         ops_.note_pending(turn, op);
         return repeat_stage(turn, id);
     }
-    if (op.reading.count_returned_at <= turn.now.steady) {
+    if (op.returned_wait.until <= turn.now.steady) {
         // The other replicas were too slow, so count the responses of recently restarted ones, which may be stale.
-        op.reading.count_returned_at = port::never;
+        op.returned_wait.until = port::never;
         ops_.note_pending(turn, op);
-        if (op.stage() == Stage::reading && ops_.count_returned(op))
+        if (op.stage() == Stage::reading && count_returned(context_, op))
             parts_.reads.advance(turn, op);
         else if (op.stage() == Stage::reading_segment)
             parts_.scans.go_on_with_returned(turn, op);
-    } else if (op.writing.send_at <= turn.now.steady) {
-        op.writing.send_at = port::never;
+    } else if (op.send_at <= turn.now.steady) {
+        op.send_at = port::never;
         if (op.is_writing()) parts_.writes.send_unsent(turn, op);
-    } else if (ReplicaRequest* ask = ops_.next_silent(op);
+    } else if (ReplicaRequest* ask = next_silent(op, context_.catalogue.self());
                ask != nullptr && silence_due_at(op, *ask) <= turn.now.steady) {
         pass_by_silent(turn, op, *ask);
     } else if (Operations::may_speculate(op)) {
@@ -60,9 +60,8 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
 void Supervisor::speculate(const port::Turn& turn, Operation& op) {
     // If the table was dropped, the operation must end here, or its timer would keep firing without end.
     if (context_.catalogue.find(op.table) == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
-    const auto slow = std::ranges::find_if(op.asks, [](const ReplicaRequest& ask) {
-        return ask.state == ReplicaRequest::State::waiting && !ask.is_covered;
-    });
+    const auto slow =
+        std::ranges::find_if(op.asks, [](const ReplicaRequest& ask) { return ask.is_waiting() && !ask.is_covered; });
     if (slow == op.asks.end()) return;
     slow->is_covered = true;
     ops_.note_unanswered(turn, op, *slow);
@@ -85,15 +84,18 @@ void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRe
         return parts_.writes.bypass_relays(turn, op);
     }
     const NodeId node = ask.target.node;
-    if (!std::exchange(ask.is_late, true)) {
-        if (!unanswered_.is_silent(node, turn.now.steady) && !(op.is_writing() && members_.disk_hangs(node))) return;
-        ask.is_silent = true;
+    using Delay = ReplicaRequest::Delay;
+    if (ask.delay == Delay::timely) {
+        ask.delay = Delay::late;
+        if (!unanswered_.is_silent(node, turn.now.steady) && !(op.is_writing() && context_.members.disk_hangs(node)))
+            return;
+        ask.delay = Delay::silent;
         ops_.note_unanswered(turn, op, ask);
-    } else if (!std::exchange(ask.is_silent, true) || op.stage() == Stage::reading) {
-        if (op.is_writing() && !ops_.seems_gone(turn, node)) return;
+    } else if (std::exchange(ask.delay, Delay::silent) == Delay::late || op.stage() == Stage::reading) {
+        if (op.is_writing() && !seems_gone(context_.members, node, turn.now.steady)) return;
         ops_.note_unanswered(turn, op, ask);
         if (node != context_.catalogue.self()) {
-            members_.data_path(node, false, Duration{0}, turn.now);
+            context_.members.data_path(node, false, Duration{0}, turn.now);
             unanswered_.note(node, turn.now.steady);
         }
     }
@@ -144,7 +146,7 @@ void Supervisor::ring_changed(const port::Turn& turn) {
 
 /// Starts the current stage over on the current ring, under a new ID so that earlier responses are not counted.
 void Supervisor::repeat_stage(const port::Turn& turn, base::SlotId was) {
-    if (auto renewed = ops_.renew_needs(ops_.at(was)); !renewed) {
+    if (auto renewed = renew_needs(context_, ops_.at(was)); !renewed) {
         lifecycle_.refuse(turn, was, renewed.error());
         return ops_.park(was);  // A refused write may still wait for its remaining replicas.
     }
@@ -154,12 +156,9 @@ void Supervisor::repeat_stage(const port::Turn& turn, base::SlotId was) {
     const base::SlotId id = awaits_leader ? was : ops_.rename(was);
     Operation& op = ops_.at(id);
     op.epoch_wait.until = port::never;
-    if (op.is_touching()) {
-        parts_.writes.begin(turn, op, op.value);
-    } else if (op.stage() == Stage::writing) {
+    if (op.stage() == Stage::writing) {
         // A single-node cluster keeps no copy of the entry in the operation, so the entry is looked up again.
-        const Bytes entry = std::move(op.entry);
-        entry.empty() ? parts_.versions.resend(turn, op) : parts_.writes.begin(turn, op, entry);
+        if (!parts_.writes.repeat(turn, op)) parts_.plans.resend(turn, op);
     } else if (op.stage() == Stage::reading) {
         parts_.reads.begin(turn, op);
     } else if (op.stage() == Stage::reading_segment) {
@@ -172,19 +171,19 @@ void Supervisor::repeat_stage(const port::Turn& turn, base::SlotId was) {
 
 void Supervisor::report_unanswered(const port::Turn& turn, const Operation& op) {
     for (const ReplicaRequest& ask : op.asks) {
-        if (ask.state != ReplicaRequest::State::waiting || ask.target.node == context_.catalogue.self()) continue;
+        if (!ask.is_waiting() || ask.target.node == context_.catalogue.self()) continue;
         const Duration waited = turn.now.steady - ask.sent;
         const bool is_read =
             op.stage() == Stage::reading || op.stage() == Stage::deciding || op.stage() == Stage::reading_segment;
         // Record the wait so far as a latency sample, because otherwise only fast responses would be measured. Skip a
         // replica that has sent nothing since the request, because a hung node would inflate the speculation delay.
-        if (is_read && ask.sent <= members_.heard(ask.target.node))
+        if (is_read && ask.sent <= context_.members.heard(ask.target.node))
             ops_.timings().replica(op.table, Operations::read_kind(op), waited);
         // Without this, no node would ever be found silent if all clients give up before `silent_after`.
         if (silent_after <= waited + waited) unanswered_.note(ask.target.node, turn.now.steady);
         // A timeout counts against the replica only after `silent_after`, since the client's deadline may be short.
         if (op.deadline <= turn.now.steady && silent_after <= waited)
-            members_.data_path(ask.target.node, false, Duration{0}, turn.now);
+            context_.members.data_path(ask.target.node, false, Duration{0}, turn.now);
     }
 }
 

@@ -4,6 +4,7 @@
 
 #include "request/coordinator/client_calls.h"
 #include "request/coordinator/operation/silence.h"
+#include "request/coordinator/plan/plan_phase.h"
 #include "request/coordinator/read/read_phase.h"
 #include "request/scan/coordinator/scan_coordinator.h"
 
@@ -14,14 +15,14 @@ public:
     /// The coordinator's components in which an operation can be waiting.
     struct Parts {
         ReadPhase& reads;
-        VersionMaker& versions;
+        PlanPhase& plans;
         WritePhase& writes;
         ScanCoordinator& scans;
         Forwarder& forwarder;
     };
 
-    Supervisor(const AdmissionContext& context, member::Members& members, Operations& ops, RequestLifecycle& lifecycle,
-               Parts parts, Meter& meter);
+    Supervisor(const CoordinatorContext& context, Operations& ops, RequestLifecycle& lifecycle, Parts parts,
+               Meter& meter);
 
     /// Handles an operation whose timer, which Operations::park() has set, is due.
     void look_at(const port::Turn& turn, base::SlotId id);
@@ -38,8 +39,7 @@ private:
     void pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRequest& ask);
     void repeat_stage(const port::Turn& turn, base::SlotId was);
 
-    const AdmissionContext& context_;
-    member::Members& members_;
+    const CoordinatorContext& context_;
     Operations& ops_;
     RequestLifecycle& lifecycle_;
     Parts parts_;

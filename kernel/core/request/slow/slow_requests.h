@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "request/coordinator/operation/operation.h"
 #include "request/slow/client_names.h"
 #include "request/slow/late_responses.h"
+#include "request/slow/request_trace.h"
 #include "tables/catalogue.h"
 
 namespace ashlar::request {
@@ -43,18 +43,19 @@ public:
     // Records the end of a request. Returns the timing for its reply, or nullptr if the reply needs none. The result is
     // valid until the next call.
 
-    [[gnu::always_inline]] const port::Timing* answered(const port::Turn& turn, const Operation& op, bool failed) {
+    [[gnu::always_inline]] const port::Timing* answered(const port::Turn& turn, TableId table, View key,
+                                                        const RequestTrace& trace, bool failed) {
         const Instant now = turn.now.steady;
-        if (now.us <= op.requester.slow_after.us) {
+        if (now.us <= trace.requester.slow_after.us) {
             latest_.at = now;
-            latest_.arrived = op.waits.arrived();
-            latest_.table = op.table;
-            latest_.requester = op.requester;
-            latest_.key_bytes = op.key.size() < sizeof latest_.key ? op.key.size() : sizeof latest_.key;
-            std::memcpy(latest_.key, op.key.data(), latest_.key_bytes);
-            if (!op.requester.is_sampled) return nullptr;
+            latest_.arrived = trace.waits.arrived();
+            latest_.table = table;
+            latest_.requester = trace.requester;
+            latest_.key_bytes = key.size() < sizeof latest_.key ? key.size() : sizeof latest_.key;
+            std::memcpy(latest_.key, key.data(), latest_.key_bytes);
+            if (!trace.requester.is_sampled) return nullptr;
         }
-        return explain(now, op.table, op.key, op, failed);
+        return explain(now, table, key, trace, failed);
     }
     /// Like answered(), for a request that is answered in the step in which it arrived, without an Operation.
     const port::Timing* answered_at_once(const port::Turn& turn, const port::Request& request, bool failed);

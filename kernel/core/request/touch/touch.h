@@ -5,27 +5,38 @@
 // in any case: with the new expiry times if the table's write quorum has stored them, and otherwise with the old ones.
 //
 // A read with ReadOptions::writes_back writes its entry in the same way, but unchanged, and fails if the write does.
+//
+// During the write, Touch takes the place of the operation's reply target, and turns the write's result into the get's.
 #pragma once
 
-#include "request/coordinator/reply/replies.h"
+#include "request/coordinator/write/write_phase.h"
 #include "request/versions/common_protocol.h"
 
 namespace ashlar::request {
 
-class Touch {
+class Touch final : private ReplyTarget {
 public:
-    Touch(const AdmissionContext& context, CommonProtocol& protocol, Replies& replies, Meter& meter);
+    Touch(const CoordinatorContext& context, CommonProtocol& protocol, Operations& ops, RequestLifecycle& lifecycle,
+          WritePhase& writes, Replies& replies, Meter& meter);
 
-    /// Turns a get that has read `entry` into a write of `op.value`. Returns false if nothing is to be written.
-    bool prepare(const port::Turn& turn, Operation& op, View entry, const Reading& reading);
-    /// Turns a read into a write that sends `entry` back to the replicas unchanged (ReadOptions::writes_back).
-    Result<void> prepare_write_back(const port::Turn& turn, Operation& op, View entry);
-    /// Answers the get once its write has succeeded or failed.
-    void reply(const port::Turn& turn, Operation& op, bool is_stored);
+    /// Whether this is a read that may go on to write.
+    static bool is_wanted(const Operation& op) { return op.touch.us != 0 || op.read_options.writes_back; }
+    /// Begins to write what such a read has found. Returns false if nothing is to be written, and otherwise may have
+    /// ended the operation.
+    bool begin(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own);
 
 private:
-    const AdmissionContext& context_;
+    bool prepare_touch(const port::Turn& turn, Operation& op, const FoundEntry& found);
+    Result<void> prepare_write_back(Operation& op, View entry);
+    void reply(const port::Turn& turn, const Operation& op, port::Reply& reply) override;
+    void refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) override;
+    void answer(const port::Turn& turn, Operation& op, bool is_stored);
+
+    const CoordinatorContext& context_;
     CommonProtocol& protocol_;
+    Operations& ops_;
+    RequestLifecycle& lifecycle_;
+    WritePhase& writes_;
     Replies& replies_;
     Meter::Counter& touches_;
     Meter::Counter& missed_;

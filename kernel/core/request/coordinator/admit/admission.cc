@@ -4,7 +4,8 @@
 #include "kit/context.h"
 #include "kit/request_id.h"
 #include "kit/text.h"
-#include "request/coordinator/plan/retries.h"
+#include "request/coordinator/rules/judge_retry.h"
+#include "request/coordinator/rules/plan_write.h"
 #include "request/mirror/mirror_rules.h"
 
 namespace ashlar::request {
@@ -31,15 +32,15 @@ port::Objection admit_expiry(WallTime expires, WallTime now) {
 /// Returns the timestamp for a value that is being restored, which is normally its original one, `written`. Under
 /// last-write-wins, a timestamp in the future came from a wrong clock, so the value gets the earliest timestamp and
 /// replaces nothing. A serial table keeps even a future timestamp, because that is the fencing token.
-Result<WallTime> admit_written(const AdmissionContext& gate, const tables::ServedTable& table, WallTime written,
+Result<WallTime> admit_written(const CoordinatorContext& gate, const tables::ServedTable& table, WallTime written,
                                WallTime now) {
-    const bool has_order = table.resolver.stamps_decide() || table.is_serial();
+    const bool has_order = table.rules.is_last_write_wins || table.is_serial();
     if (written.us <= 0 || (has_order && written > now + tables::clock_error_max))
         return fail(Code::invalid_request, kit::text("written_us is ", written.us,
                                                      ", in microseconds since 1970; it must be a time in the past: "
                                                      "this node's clock shows ",
                                                      now.us));
-    if (!table.resolver.stamps_decide()) return written;
+    if (!table.rules.is_last_write_wins) return written;
     gate.stamps.observe_stamp(written, now);
     return written > now + gate.limits.clock_skew ? WallTime{1} : written;
 }
@@ -116,21 +117,8 @@ port::Objection admit_sizes(const port::Limits& limits, const port::Item& item, 
                   is_merged ? " for a merged value" : "", " (limits.entry_bytes)"));
 }
 
-/// Whether this is a blind put, which has no context, no `overwrite` and no original write time. The context of a read
-/// that found nothing counts as a context.
-bool is_blind(port::Call call, const port::Item& item) {
-    return call == port::Call::put && !item.overwrite && !item.written && (!item.has_context || item.context.empty());
-}
-
-/// Whether the table's resolver applies this value to the stored one, as a CRDT operation, instead of storing it.
-bool is_applied(const tables::ServedTable& table, View value) {
-    Change blind;
-    blind.value = value;
-    return table.resolver.has_operations() && table.resolver.resolver->needs_held(blind);
-}
-
 /// Checks that `seen`, the highest version that a context claims for one writer, can exist. See admit_counters().
-Result<void> admit_counter(const AdmissionContext& gate, const Dot& seen, View held) {
+Result<void> admit_counter(const CoordinatorContext& gate, const Dot& seen, View held) {
     // kit::past_actor stands for all writers before the epoch `seen.counter`. A future epoch would hide new writes.
     if (seen.actor == kit::past_actor) {
         if (seen.counter <= gate.dots.named_from().value) return {};
@@ -151,9 +139,86 @@ Result<void> admit_counter(const AdmissionContext& gate, const Dot& seen, View h
     return fail(Code::unavailable, claim + " as far as this node knows; try again in a second");
 }
 
+port::Rejection not_an_operation(const tables::ServedTable& table) {
+    if (table.resolver.has_operations())
+        return fail(Code::invalid_request,
+                    "the value is not a valid CRDT operation (docs/client_author.md describes the encoding)");
+    return invalid(Reason::not_crdt_table,
+                   kit::text("table '", table.table->name, "' (resolver ", table.table->resolver,
+                             ") stores plain values and does not support CRDT operations; create a CRDT table with "
+                             "`ashlar table create NAME --resolver crdt`"));
+}
+
+/// Validates and copies the TTL, the expiry time and the original time of a write.
+port::Objection admit_times(const CoordinatorContext& gate, WallTime now, const tables::ServedTable& table,
+                            const port::Item& item, Operation& op) {
+    op.ttl = item.has_ttl ? item.ttl : table.table->ttl;
+    if (item.expires) {
+        if (auto why = admit_expiry(*item.expires, now)) return why;
+        op.expires = *item.expires;
+        op.ttl = Duration{op.expires.us - now.us};
+    }
+    if (item.written) {
+        const auto written = admit_written(gate, table, *item.written, now);
+        if (!written) return written.error();
+        op.written_at = *written;
+    }
+    if (op.ttl.us >= 0 && op.ttl <= ttl_max) return {};
+    return fail(Code::invalid_request, "the TTL must be between 0 (never expires) and 1,000 years");
+}
+
+/// Returns what is known about earlier attempts when the write arrives from its client.
+RetryState retry_state_of(const CoordinatorContext& gate, const Now& now, const port::Request& request,
+                          const KeyRequest& write) {
+    if (!write.request.given()) return {};
+    if (!request.repeated && !(request.omits_repeated && kit::creation_time(write.request, now.wall))) return {};
+    RetryState state = RetryState::of(Attempt::repeated);
+    state.seen_by_receiver =
+        write.is_operation && gate.requests.may_have_handled(name_of(write), creation_of_request(write, now));
+    return state;
+}
+
+/// Validates the arguments that only a write has, and copies them into `op`.
+port::Objection admit_write(const CoordinatorContext& gate, const port::Turn& turn, tables::ServedTable& table,
+                            const port::Request& request, const port::Item& item, Operation& op) {
+    op.request = request.request;
+    op.value.assign(item.value);
+    op.overwrite = item.overwrite;
+    op.is_operation = !op.is_remove() && is_applied(table, item.value);
+    if (item.lacks_value && !op.is_remove())
+        return fail(Code::invalid_request,
+                    "the request has no value: set the field `value`, using zero bytes for an empty value (some "
+                    "languages silently omit a misspelt field)");
+    auto needs = table.placement->write_needs(op.write_level, op.token);
+    if (!needs) return needs.error();
+    op.write_needs = std::move(*needs);
+    // Only clients with read permission may learn a counter's value from a write.
+    if ((table.resolver.has_operations() || op.call == port::Call::settle) && request.user != nullptr)
+        op.without_values = !access::allows(gate.guard.agreed(), *request.user, kit::right::read, table.table);
+    if (auto why = admit_times(gate, turn.now.wall, table, item, op)) return why;
+
+    auto given = admit_context(gate, turn, table, item.key, item.has_context ? item.context : View{});
+    if (!given) return about_context(given.error());
+    auto doubted = doubts_counters(gate, table.is_serial() ? View() : given->causal);
+    if (!doubted) return about_context(doubted.error());
+    op.is_context_doubted = *doubted;
+    op.seen.assign(given->causal);
+    op.stamp = given->stamp;
+    if (!given->causal.empty()) op.context = ContextSource::client;
+
+    op.retry = retry_state_of(gate, turn.now, request, op);
+    if (table.is_serial()) {
+        op.serial = {request.repeated, request.increment, request.copied_until};
+        op.serial.increment.adds_ttl = request.increment.adds_ttl && item.has_ttl && item.ttl.us != 0;
+    }
+    if (auto why = check_request(table.rules, table.table->name, op)) return why;
+    if (!concerns_mirrors(table, request)) return {};
+    return admit_mirror_write(gate.catalogue, turn.now.wall, *table.table, request, item.key);
+}
+
 }  // namespace
 
-port::Objection admit_request(const AdmissionContext& gate, const port::Turn& turn, const port::Request& request,
+port::Objection admit_request(const CoordinatorContext& gate, const port::Turn& turn, const port::Request& request,
                               const tables::ServedTable* table) {
     if (request.deadline <= turn.now.steady) {
         return fail(Code::timed_out, "the request timed out before it was started and had no effect");
@@ -184,19 +249,19 @@ port::Objection admit_request(const AdmissionContext& gate, const port::Turn& tu
     return {};
 }
 
-Result<Given> admit_context(const AdmissionContext& gate, const port::Turn& turn, const tables::ServedTable& table,
+Result<Given> admit_context(const CoordinatorContext& gate, const port::Turn& turn, const tables::ServedTable& table,
                             View key, View bytes) {
     if (bytes.size() > gate.limits.context_bytes) {
         return fail(Code::invalid_request, kit::text("the context has ", bytes.size(), " bytes, over the limit of ",
                                                      gate.limits.context_bytes, " (limits.context_bytes)"));
     }
     auto given = open_context(bytes, ContextOf{table.table->id, table.resolver.tag, key});
-    if (!given || !table.resolver.stamps_decide()) return given;
+    if (!given || !table.rules.is_last_write_wins) return given;
     if (auto near = gate.stamps.admit(given->stamp, turn.now.wall); !near) return near.error();
     return given;
 }
 
-Result<void> admit_counters(const AdmissionContext& gate, View causal, View held) {
+Result<void> admit_counters(const CoordinatorContext& gate, View causal, View held) {
     if (causal.empty()) return {};
     Result<void> outcome;
     kit::Reader in(causal);
@@ -209,117 +274,57 @@ Result<void> admit_counters(const AdmissionContext& gate, View causal, View held
     return fail(Code::invalid_request, "the context is damaged; pass the context from a read unchanged");
 }
 
-Result<bool> doubts_counters(const AdmissionContext& gate, View causal) {
+Result<bool> doubts_counters(const CoordinatorContext& gate, View causal) {
     auto known = admit_counters(gate, causal, {});
     if (known) return false;
     if (known.error().code == Code::unavailable) return true;
     return known.error();
 }
 
+/// Whether the table's resolver applies this value to the stored one, as a CRDT operation, instead of storing it.
+bool is_applied(const tables::ServedTable& table, View value) {
+    Change blind;
+    blind.value = value;
+    return table.resolver.has_operations() && table.resolver.resolver->needs_held(blind);
+}
+
 port::Rejection about_context(const Error& error) {
     return {error, error.code == Code::invalid_request ? Reason::invalid_context : Reason::general};
 }
 
-port::Objection admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
+port::Objection admit_item(const CoordinatorContext& gate, const port::Turn& turn, tables::ServedTable& table,
                            const port::Request& request, const port::Item& item, Operation& op) {
     if (auto why = admit_sizes(gate.limits, item, request.is_merged_value); why && !op.read_options.any_key_size)
         if (!is_whole_crdt(*table.table, request, item)) return why;
-    if (item.operation && !is_applied(table, item.value) && table.resolver.has_operations())
-        return fail(Code::invalid_request,
-                    "the value is not a valid CRDT operation (docs/client_author.md describes the encoding)");
-    if (item.operation && !is_applied(table, item.value))
-        return invalid(Reason::not_crdt_table,
-                       kit::text("table '", table.table->name, "' (resolver ", table.table->resolver,
-                                 ") stores plain values and does not support CRDT operations; create a CRDT table with "
-                                 "`ashlar table create NAME --resolver crdt`"));
+    if (item.operation && !is_applied(table, item.value)) return not_an_operation(table);
     op.call = call_of_item(request.call);
-    if (!table.table->blind_puts && is_blind(op.call, item) && !is_applied(table, item.value))
-        return invalid(
-            Reason::blind_put,
-            kit::text("table '", table.table->name,
-                      "' does not allow blind puts, which would leave existing values as siblings: pass the context "
-                      "from a read to replace the values that were read, or set overwrite to replace all values"));
     op.ticket = request.ticket;
     op.token = ring::token_of(gate.partitioner, item.key, table.separator);
     op.key.assign(item.key);
     op.began = turn.now.steady;
     op.deadline = request.deadline;
-    op.request = request.request;
-    op.overwrite = item.overwrite;
     op.without_values = item.without_values;
+    op.shows_removal = request.mirroring.is_follower && request.call == port::Call::multi_get;
     op.strict = request.strict.value_or(table.table->owners_only);
     op.avoids_degraded = request.avoids_degraded;
+    op.sync = request.sync == Sync::table_default ? gate.limits.sync : request.sync;
     const Consistency& asked = request.consistency;
     const bool by_table = asked.level == Level::table_default;
     op.write_level = by_table ? table.table->write : asked;
     // Reads use the level that the client chose, or else the table's read level. A put_if reads at its write level.
     op.read_level = by_table && op.call != port::Call::put_if ? table.table->read : op.write_level;
     if (op.writes()) {
-        if (table.table->read_only)
-            return invalid(Reason::read_only, kit::text("table '", table.table->name,
-                                                        "' is read-only. To allow writes: ashlar table alter ",
-                                                        table.table->name, " --no-read-only"));
-        if (concerns_mirrors(table, request))
-            if (auto why = admit_mirror_write(gate.catalogue, turn.now.wall, *table.table, request, item.key))
-                return why;
-        if (item.lacks_value && op.call != port::Call::remove)
-            return fail(Code::invalid_request,
-                        "the request has no value: set the field `value`, using zero bytes for an empty value (some "
-                        "languages silently omit a misspelt field)");
-        auto needs = table.placement->write_needs(op.write_level, op.token);
-        if (!needs) return needs.error();
-        op.write_needs = std::move(*needs);
-        op.sync = request.sync == Sync::table_default ? gate.limits.sync : request.sync;
-        op.value.assign(item.value);
-        // Only clients with read permission may learn a counter's value from a write.
-        if ((table.resolver.has_operations() || op.call == port::Call::settle) && request.user != nullptr)
-            op.without_values = !access::allows(gate.guard.agreed(), *request.user, kit::right::read, table.table);
-        op.ttl = item.has_ttl ? item.ttl : table.table->ttl;
-        op.expires = item.expires.value_or(WallTime{0});
-        if (item.expires) {
-            if (auto why = admit_expiry(*item.expires, turn.now.wall)) return why;
-            op.ttl = Duration{op.expires.us - turn.now.wall.us};
-        }
-        if (item.written) {
-            const auto written = admit_written(gate, table, *item.written, turn.now.wall);
-            if (!written) return written.error();
-            op.written_at = *written;
-        }
-        if (op.ttl.us < 0 || op.ttl > ttl_max) {
-            return fail(Code::invalid_request, "the TTL must be between 0 (never expires) and 1,000 years");
-        }
-        auto given = admit_context(gate, turn, table, item.key, item.has_context ? item.context : View{});
-        if (!given) return about_context(given.error());
-        op.may_repeat = op.request.given() &&
-                        (request.repeated || (request.omits_repeated && kit::creation_time(op.request, turn.now.wall)));
-        op.may_be_handled = op.may_repeat && is_operation(table, op) &&
-                            gate.requests.may_have_handled(name_of(op), creation_of_request(op, turn.now));
-        op.serial.repeated = request.repeated;
-        op.serial.increment = request.increment;
-        op.serial.increment.adds_ttl = request.increment.adds_ttl && item.has_ttl && item.ttl.us != 0;
-        op.serial.copied_until = request.copied_until;
-        auto doubted = doubts_counters(gate, table.is_serial() ? View() : given->causal);
-        if (!doubted) return about_context(doubted.error());
-        op.doubted = *doubted;
-        op.seen.assign(given->causal);
-        op.stamp = given->stamp;
-        if (!given->causal.empty()) op.context = ContextSource::client;
+        if (auto why = admit_write(gate, turn, table, request, item, op)) return why;
     } else if (item.touch.us != 0 && op.call == port::Call::get) {
         if (auto why = admit_touch(table, item.touch)) return why;
         op.touch = item.touch;
-        op.sync = request.sync == Sync::table_default ? gate.limits.sync : request.sync;
     }
-    op.shows_removal = request.mirroring.is_follower && request.call == port::Call::multi_get;
-    if (op.doubted || op.reads_first() || op.may_repeat) {
+    if (op.is_context_doubted || op.reads_first() || op.retry.awaits_verdict()) {
         auto needs = table.placement->needs(op.read_level, op.token);
         if (!needs) return needs.error();
         op.read_needs = std::move(*needs);
     }
     return {};
-}
-
-bool is_operation(const tables::ServedTable& table, const Operation& op) {
-    return op.writes() && op.call != port::Call::remove && is_applied(table, op.value);
 }
 
 }  // namespace ashlar::request

@@ -4,59 +4,34 @@
 // the replicas could otherwise never converge. Event loop only.
 #pragma once
 
-#include "access/guard.h"
-#include "ashlar/partitioner.h"
-#include "port/limits.h"
 #include "port/turn.h"
+#include "request/coordinator/operation/coordinator_context.h"
 #include "request/coordinator/operation/operation.h"
 #include "request/versions/client_context.h"
-#include "request/versions/dot_counters.h"
-#include "request/versions/recent_requests.h"
-#include "tables/catalogue.h"
-#include "tables/epoch_fence.h"
-#include "tables/hybrid_clock.h"
-#include "tables/past_actors.h"
-#include "tables/replica_selection.h"
 
 namespace ashlar::request {
 
-/// The node's state against which requests are validated.
-struct AdmissionContext {
-    const Partitioner& partitioner;
-    const port::Limits& limits;
-    tables::Catalogue& catalogue;
-    const DotCounters& dots;
-    const tables::Health& health;
-    tables::HybridClock& stamps;
-    const tables::EpochFence& fence;
-    RequestMemory& requests;
-    tables::PastActors& past;
-    access::Guard& guard;
-};
-
 /// Checks the request as a whole: deadline, table, level, number of items. `table` is nullptr if it does not exist.
-port::Objection admit_request(const AdmissionContext& gate, const port::Turn& turn, const port::Request& request,
+port::Objection admit_request(const CoordinatorContext& gate, const port::Turn& turn, const port::Request& request,
                               const tables::ServedTable* table);
 
 /// Checks one key of an admitted request, and copies the client's arguments into `op`.
-port::Objection admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
+port::Objection admit_item(const CoordinatorContext& gate, const port::Turn& turn, tables::ServedTable& table,
                            const port::Request& request, const port::Item& item, Operation& op);
 
 /// Decodes a client's context. Rejects one that is too large, or whose timestamp is ahead by more than the clock skew.
-Result<Given> admit_context(const AdmissionContext& gate, const port::Turn& turn, const tables::ServedTable& table,
+Result<Given> admit_context(const CoordinatorContext& gate, const port::Turn& turn, const tables::ServedTable& table,
                             View key, View bytes);
 /// Rejects a causal context that claims versions that were never created, because it would hide future writes. This
 /// node knows its own version counter exactly, and other nodes' from gossip or from `held`, the stored entry's context.
-Result<void> admit_counters(const AdmissionContext& gate, View causal, View held);
+Result<void> admit_counters(const CoordinatorContext& gate, View causal, View held);
 /// Whether the context claims versions that this node has not heard of. The replicas must then be read first, because a
 /// restarted node creates versions before its gossip has reached everyone. Fails if the claim cannot be true.
-Result<bool> doubts_counters(const AdmissionContext& gate, View causal);
+Result<bool> doubts_counters(const CoordinatorContext& gate, View causal);
+
+bool is_applied(const tables::ServedTable& table, View value);
 
 /// Gives an error of one of the three functions above its reason.
 port::Rejection about_context(const Error& error);
-
-/// Whether the write is an operation, such as an increment, that the resolver applies to the stored value. Such a write
-/// would take effect twice if two coordinators applied it.
-bool is_operation(const tables::ServedTable& table, const Operation& op);
 
 }  // namespace ashlar::request

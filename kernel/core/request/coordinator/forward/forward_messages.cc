@@ -1,5 +1,7 @@
 #include "request/coordinator/forward/forward_messages.h"
 
+#include "request/coordinator/operation/request_errors.h"
+
 namespace ashlar::request {
 namespace {
 
@@ -38,10 +40,10 @@ wire::ForwardRequest to_message(const Operation& op) {
     ask.written = op.written_at;
     ask.sync = op.sync;
     ask.request = op.request;
-    ask.drawn = op.drawn;
+    ask.drawn = op.retry.has_generated_id;
     // A retry that this node has recognised but cannot store must be judged again, as the receiver may not know it.
-    ask.may_repeat = op.may_repeat || op.retry.may_have_seen;
-    ask.may_be_handled = op.may_be_handled;
+    ask.may_repeat = op.retry.awaits_verdict() || op.retry.seen_by_replica;
+    ask.may_be_handled = op.retry.seen_by_receiver;
     ask.read = op.read_level;
     ask.write = op.write_level;
     return ask;
@@ -63,12 +65,12 @@ void from_message(const wire::ForwardRequest& ask, Operation& op) {
     op.written_at = ask.written;
     op.sync = ask.sync;
     op.request = ask.request;
-    op.drawn = ask.drawn;
-    op.may_repeat = ask.may_repeat;
-    op.may_be_handled = ask.may_be_handled;
+    const bool is_repeated = ask.may_repeat && ask.request.given();
+    op.retry = RetryState::of(ask.again ? Attempt::finishing : is_repeated ? Attempt::repeated : Attempt::first);
+    op.retry.has_generated_id = ask.drawn;
+    op.retry.seen_by_receiver = ask.may_be_handled;
     op.read_level = ask.read;
     op.write_level = ask.write;
-    op.forwarding.only_finishes = ask.again;
 }
 
 wire::ForwardResponse to_message(const port::Reply& reply) {

@@ -1,6 +1,7 @@
 // The receiving side of Forwarder. This node coordinates the write, and the forwarding node answers the client.
 #include <algorithm>
 
+#include "request/coordinator/admit/admission.h"
 #include "request/coordinator/forward/forward_messages.h"
 #include "request/coordinator/forward/forwarder.h"
 #include "request/coordinator/operation/request_errors.h"
@@ -44,14 +45,15 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
         ops_.end(id);
         return (void)ops_.send(turn, from, declined(ask.ref, why->error));
     }
-    op.doubted = admitted->doubted;
+    op.is_context_doubted = admitted->doubted;
+    op.is_operation = admitted->is_operation;
     op.read_needs = std::move(admitted->read);
     op.write_needs = std::move(admitted->write);
     op.began = turn.now.steady;
     op.waits.begin_heard(turn);
     op.deadline = turn.now.steady + std::min(ask.left, left_most);
-    op.forwarding.state = states_.take();
-    State& state = states_.at(op.forwarding.state);
+    op.forwarding = states_.take();
+    State& state = states_.at(op.forwarding);
     state.origin = from;
     state.ref = ask.ref;
     if (ask.waits) {
@@ -88,7 +90,7 @@ void Forwarder::drop_unstarted(NodeId from) {
 }
 
 NodeId Forwarder::origin_of(const Operation& op) {
-    return op.forwarding.state.given() ? states_.at(op.forwarding.state).origin : NodeId{};
+    return op.forwarding.given() ? states_.at(op.forwarding).origin : NodeId{};
 }
 
 Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
@@ -102,11 +104,16 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
     if (table->is_serial()) return fail(Code::invalid_request, "only the leader can write a key in a serial table");
     if (!single_key(ask.call) || ask.key.key.empty())
         return fail(Code::invalid_request, "only single-key requests can be forwarded");
+    if (ask.again && !ask.request.given())
+        return fail(Code::invalid_request, "only a write with a request ID can be finished");
     auto doubted = doubts_counters(context_, ask.seen);
     if (!doubted) return doubted.error();
-    if (table->resolver.stamps_decide()) context_.stamps.observe_stamp(ask.stamp, turn.now.wall);
+    if (table->rules.is_last_write_wins) context_.stamps.observe_stamp(ask.stamp, turn.now.wall);
     Admitted out;
-    out.doubted = *doubted;
+    // A node that only finishes a write creates no version, so it does not rely on the context.
+    out.doubted = *doubted && !ask.again;
+    const auto call = static_cast<port::Call>(ask.call);
+    out.is_operation = writes(call) && call != port::Call::remove && is_applied(*table, ask.value);
     auto write = table->placement->write_needs(ask.write, ask.key.token);
     if (!write) return write.error();
     auto read = table->placement->needs(ask.read, ask.key.token);
@@ -117,7 +124,7 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
 }
 
 void Forwarder::answer(const port::Turn& turn, const Operation& op, const port::Reply& reply) {
-    const State& state = states_.at(op.forwarding.state);
+    const State& state = states_.at(op.forwarding);
     wire::ForwardResponse answer = to_message(reply);
     answer.ref = state.ref;
     answer.waited = op.waits.account(turn);
@@ -125,7 +132,7 @@ void Forwarder::answer(const port::Turn& turn, const Operation& op, const port::
 }
 
 void Forwarder::refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure) {
-    const State& state = states_.at(op.forwarding.state);
+    const State& state = states_.at(op.forwarding);
     wire::ForwardResponse answer = to_message(failure);
     answer.ref = state.ref;
     answer.waited = op.waits.account(turn);

@@ -4,9 +4,9 @@
 
 #include "kit/text.h"
 #include "request/coordinator/forward/forward_messages.h"
+#include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
 #include "request/coordinator/operation/silence.h"
-#include "request/coordinator/write/quorum_write.h"
 
 namespace ashlar::request {
 namespace {
@@ -41,17 +41,13 @@ bool is_local(const Consistency& consistency) {
 /// string if it may.
 View why_only_replicas_coordinate(const Operation& op, const tables::ServedTable& table) {
     // A fallback node drops its copy once it has delivered the hint, so it could give two versions the same number.
-    if ((table.resolver.capabilities & per_key_counters) != 0)
+    if (table.rules.numbers_per_key)
         return ": the table's conflict resolver needs a replica of the key to number a new version";
     // A write with its own timestamp, as in a restore, must not replace a newer value, which only a replica can check.
     // Under last-write-wins the timestamps decide, so any node may coordinate.
-    if (op.written_at.us != 0 && !table.resolver.stamps_decide())
+    if (op.is_restore() && !table.rules.is_last_write_wins)
         return ": a write that sets written_us must be coordinated by a replica of the key";
     return {};
-}
-
-bool counts_fallback_nodes(const Operation& op) {
-    return !op.strict || op.write_level.level == Level::any;
 }
 
 /// Whether the error is specific to one node, so that another coordinator may succeed.
@@ -69,7 +65,7 @@ bool may_be_done_elsewhere(Code code) {
 
 /// Whether a no_space error is due to the table's quota. Unlike with a full disk, another node would fail too.
 bool is_over_quota(tables::Catalogue& catalogue, const Operation& op, Code code) {
-    if (code != Code::no_space || op.call == port::Call::remove) return false;
+    if (code != Code::no_space || op.is_remove()) return false;
     const tables::ServedTable* table = catalogue.find(op.table);
     return table != nullptr && catalogue.usage().is_full(*table->table);
 }
@@ -80,7 +76,7 @@ bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::Ser
     if (!op.writes() || came_from_peer(op)) return false;
     const Walk& walk = table.placement->walk(op.token);
     if (tables::is_owner(walk, context_.catalogue.self())) return false;
-    if (op.forwarding.state.given() && states_.at(op.forwarding.state).is_taken_back) return false;
+    if (op.forwarding.given() && states_.at(op.forwarding).is_taken_back) return false;
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
     const View needs_replica = why_only_replicas_coordinate(op, table);
     if (!needs_replica.empty())
@@ -95,11 +91,12 @@ bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::Ser
 
 bool Forwarder::forward_unkept(const port::Turn& turn, Operation& op, Code why) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (came_from_peer(op) || op.writing.applied || table == nullptr || !may_be_done_elsewhere(why)) return false;
+    if (came_from_peer(op) || op.outcome.may_be_applied || table == nullptr || !may_be_done_elsewhere(why))
+        return false;
     // A replica that has not received the first attempt of a CRDT operation would apply it a second time.
-    if (op.retry.may_have_seen && is_operation(*table, op)) {
+    if (op.retry.seen_by_replica && op.is_operation) {
         // The client is told of the first attempt. This one has sent nothing, so it needs neither responses nor hints.
-        op.writing.applied = true;
+        op.outcome.may_be_applied = true;
         op.asks.clear();
         op.entry.clear();
         return false;
@@ -118,22 +115,22 @@ bool Forwarder::forward_unkept(const port::Turn& turn, Operation& op, Code why) 
 
 bool Forwarder::begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
     op.enter(Stage::forwarded);
-    if (!op.forwarding.state.given()) op.forwarding.state = states_.take();
-    draw_request_id(table, op);
-    if (table.resolver.stamps_decide()) op.stamp = context_.stamps.next(turn.now.wall, op.stamp);
-    ops_.begin_quorum(op, op.write_needs, table, table.placement->walk(op.token), TokenRange{op.token, op.token});
+    if (!op.forwarding.given()) op.forwarding = states_.take();
+    draw_request_id(op);
+    if (table.rules.is_last_write_wins) op.stamp = context_.stamps.next(turn.now.wall, op.stamp);
+    begin_round(context_, op, op.write_needs, table, table.placement->walk(op.token), TokenRange{op.token, op.token});
     return ask_next(turn, op);
 }
 
 /// Generates a request ID for a write without one, so that another replica can find the write if its coordinator dies.
 /// The random `run_id_` makes the ID unique. CRDT operations get none, since the value would store every ID.
-void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op) {
-    if (op.request.given() || is_operation(table, op)) return;
+void Forwarder::draw_request_id(Operation& op) {
+    if (op.request.given() || op.is_operation) return;
     const std::uint64_t number = ++ids_drawn_;
     for (std::size_t i = 0; i < 8; ++i) op.request.bytes[i] = static_cast<std::uint8_t>(run_id_ >> (8 * i));
     for (std::size_t i = 0; i < 5; ++i) op.request.bytes[8 + i] = static_cast<std::uint8_t>(number >> (8 * i));
     std::ranges::copy(drawn_mark, op.request.bytes.end() - drawn_mark.size());
-    op.drawn = true;
+    op.retry.has_generated_id = true;
 }
 
 /// Sends the write to the next reachable candidate, or returns false if there is none. Before a coordinator is chosen,
@@ -150,7 +147,7 @@ bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
         const tables::Target target = op.candidates.front();
         op.candidates.erase(op.candidates.begin());
         if (target.node == context_.catalogue.self()) {
-            if (!ask.again && counts_fallback_nodes(op)) return take_back(op), true;
+            if (!ask.again && op.counts_fallback_nodes()) return take_back(op), true;
             continue;
         }
         if (!ops_.send(turn, target.node, ask)) continue;
@@ -165,7 +162,7 @@ bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
 
 /// Lets this node coordinate the write as a fallback node. That is safe because no other node has been told to start.
 void Forwarder::take_back(Operation& op) {
-    states_.at(op.forwarding.state).is_taken_back = true;
+    states_.at(op.forwarding).is_taken_back = true;
     op.asks.clear();
     op.candidates.clear();
     op.epoch_wait.until = port::never;
@@ -176,9 +173,7 @@ void Forwarder::take_back(Operation& op) {
 /// Continues after a node has failed. Returns false if no node is left that could respond.
 bool Forwarder::try_others(const port::Turn& turn, Operation& op) {
     if (!op.awaits_replicas()) return ask_next(turn, op);
-    const auto is_timely = [](const ReplicaRequest& ask) {
-        return ask.state == ReplicaRequest::State::waiting && !ask.is_silent;
-    };
+    const auto is_timely = [](const ReplicaRequest& ask) { return ask.is_waiting() && !ask.is_silent(); };
     if (std::ranges::none_of(op.asks, is_timely)) pass_by(turn, op);
     return true;
 }
@@ -186,14 +181,14 @@ bool Forwarder::try_others(const port::Turn& turn, Operation& op) {
 /// Makes `node` the write's only coordinator. Other replicas may then only replicate a copy that they have received.
 void Forwarder::choose(const port::Turn& turn, Operation& op, NodeId node) {
     coordinator_of(op) = node;
-    op.writing.applied = true;
+    op.outcome.may_be_applied = true;
     op.candidates.clear();
     for (ReplicaRequest& ask : op.asks)
         if (ask.target.node != node) ask.state = ReplicaRequest::State::no;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr || !op.request.given()) return;
     // Only the coordinator of a CRDT operation remembers its ID, and a retry may get another coordinator.
-    if (is_operation(*table, op)) context_.requests.forwarded.add(name_of(op), {}, turn.now.steady);
+    if (op.is_operation) context_.requests.forwarded.add(name_of(op), {}, turn.now.steady);
     const Walk& walk = table->placement->walk(op.token);
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
     std::erase_if(op.candidates, [&](const tables::Target& target) {
@@ -204,7 +199,7 @@ void Forwarder::choose(const port::Turn& turn, Operation& op, NodeId node) {
 /// Undoes choose() after the chosen node has definitely not applied the write, so that another node can be chosen.
 void Forwarder::unchoose(Operation& op) {
     coordinator_of(op) = {};
-    op.writing.applied = false;
+    op.outcome.may_be_applied = false;
     std::erase_if(op.candidates, [&op](const tables::Target& target) {
         return std::any_of(op.asks.begin(), op.asks.end(),
                            [&target](const ReplicaRequest& ask) { return ask.target.node == target.node; });
@@ -221,7 +216,8 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     ops_.note_wait(turn, *op, *ask, ready.waited);
     if (ops_.send(turn, from, wire::ForwardStart{ready.ref, ready.there})) {
         ask->sent = turn.now.steady;
-        ask->is_covered = ask->is_late = ask->is_silent = false;
+        ask->is_covered = false;
+        ask->delay = ReplicaRequest::Delay::timely;
         choose(turn, *op, from);
         return ops_.park(id);
     }
@@ -233,11 +229,11 @@ void Forwarder::pass_by(const port::Turn& turn, Operation& op) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (op.candidates.empty() || table == nullptr) return;
     if (!tables::is_owner(table->placement->walk(op.token), op.candidates.front().node)) {
-        if (!counts_fallback_nodes(op)) return;
+        if (!op.counts_fallback_nodes()) return;
         bool waits = false;
         for (ReplicaRequest& ask : op.asks) {
-            if (ask.state != ReplicaRequest::State::waiting || write_gives_up_at(ask) <= turn.now.steady ||
-                ops_.seems_gone(turn, ask.target.node))
+            if (!ask.is_waiting() || write_gives_up_at(ask) <= turn.now.steady ||
+                seems_gone(context_.members, ask.target.node, turn.now.steady))
                 continue;
             ask.is_covered = false;  // Supervisor calls again when the time for this node is up.
             waits = true;
@@ -260,7 +256,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
     if (ask == nullptr) return;
     ops_.note_wait(turn, *op, *ask, answer.waited);
     // If the node was reported as silent, tell the failure detector that it has responded after all.
-    if (ask->is_silent) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
+    if (ask->is_silent()) context_.members.data_path(from, true, turn.now.steady - ask->sent, turn.now);
     ask->state = answer.fault.none() ? ReplicaRequest::State::yes : ReplicaRequest::State::no;
     if (!answer.fault.none()) {
         // The failed node was asked only to replicate an existing copy, so the chosen coordinator may still succeed.

@@ -15,10 +15,9 @@ namespace ashlar::request {
 
 class Forwarder {
 public:
-    Forwarder(const AdmissionContext& context, member::Members& members, Operations& ops, RequestLifecycle& lifecycle,
-              Meter& meter, std::uint64_t run_id)
+    Forwarder(const CoordinatorContext& context, Operations& ops, RequestLifecycle& lifecycle, Meter& meter,
+              std::uint64_t run_id)
         : context_(context),
-          members_(members),
           ops_(ops),
           lifecycle_(lifecycle),
           forwards_(meter.metric("ashlar_forwarded_writes_total",
@@ -27,7 +26,7 @@ public:
 
     void answer(const port::Turn& turn, const Operation& op, const port::Reply& reply);
     void refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure);
-    void release(const Operation& op) { states_.give_back(op.forwarding.state); }
+    void release(const Operation& op) { states_.give_back(op.forwarding); }
     /// Ends the writes that `from` has forwarded but not started, or those of all nodes if `from` is not set.
     void drop_unstarted(NodeId from);
 
@@ -61,12 +60,13 @@ private:
         std::shared_ptr<const ring::Needs> read;
         std::shared_ptr<const ring::Needs> write;
         bool doubted = false;
+        bool is_operation = false;
     };
 
     // Defined in forwarder.cc.
-    NodeId& coordinator_of(const Operation& op) { return states_.at(op.forwarding.state).coordinator; }
+    NodeId& coordinator_of(const Operation& op) { return states_.at(op.forwarding).coordinator; }
     bool begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
-    void draw_request_id(const tables::ServedTable& table, Operation& op);
+    void draw_request_id(Operation& op);
     bool ask_next(const port::Turn& turn, Operation& op);
     void take_back(Operation& op);
     bool try_others(const port::Turn& turn, Operation& op);
@@ -78,8 +78,7 @@ private:
     bool came_from_peer(const Operation& op) { return origin_of(op).value != 0; }
     Result<Admitted> admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask);
 
-    const AdmissionContext& context_;
-    member::Members& members_;
+    const CoordinatorContext& context_;
     Operations& ops_;
     RequestLifecycle& lifecycle_;
     Meter::Counter& forwards_;

@@ -10,8 +10,7 @@
 #include "base/deadlines.h"
 #include "base/fair_slots.h"
 #include "base/slab.h"
-#include "member/members.h"
-#include "request/coordinator/admit/admission.h"
+#include "request/coordinator/operation/coordinator_context.h"
 #include "request/coordinator/operation/key_locks.h"
 #include "request/coordinator/operation/latency_tracker.h"
 #include "request/coordinator/operation/operation.h"
@@ -22,13 +21,11 @@ namespace ashlar::request {
 class Operations {
 public:
     /// `run_id` is a random number drawn at this start. The other arguments must outlive this object.
-    Operations(const AdmissionContext& context, const tables::GroupCommit& syncs, member::Members& members,
-               Meter& meter, std::uint64_t run_id)
+    Operations(const CoordinatorContext& context, const tables::GroupCommit& syncs, Meter& meter, std::uint64_t run_id)
         : context_(context),
           syncs_(syncs),
-          members_(members),
           timings_(context.limits, meter),
-          slow_(context.catalogue, members),
+          slow_(context.catalogue, context.members),
           run_id_(run_id) {}
 
     /// Creates an operation, which counts against the table's limit of requests in flight until it is answered.
@@ -95,64 +92,38 @@ public:
     base::SlotId id_of(wire::Ref ref) const;
     /// Returns false if the node is unreachable or its send queue is full.
     bool send(const port::Turn& turn, NodeId to, const wire::Message& message);
-    /// Forgets the operation's earlier requests, and starts a new quorum with the current replicas of `tokens`.
-    void begin_quorum(Operation& op, const std::shared_ptr<const ring::Needs>& needs, const tables::ServedTable& table,
-                      const Walk& walk, const TokenRange& tokens) const;
-    /// Begins a read quorum for `tokens`, with the replicas of the token `first` as its candidates.
-    void choose_readers(Operation& op, const tables::ServedTable& table, const TokenRange& tokens, Token first) const;
-    /// Whether the read must ask both the old and the new replicas: it has ReadOptions::both_rings, and its partition
-    /// is in the stage of a move in which the new replicas take writes but do not serve ordinary reads yet.
-    bool reads_both_rings(const Operation& op) const { return op.read_options.both_rings && is_joint(op.token); }
-    Result<void> choose_readers_of_both_rings(Operation& op, const tables::ServedTable& table) const;
-    /// Returns all targets of a write. The list is valid until the next call.
-    const std::vector<tables::Target>& writers(const tables::ServedTable& table, const Walk& walk) const;
-    /// Removes and returns the first candidate whose response would help the quorum.
-    static std::optional<tables::Target> next_candidate(Operation& op, const tables::ServedTable& table);
-    std::vector<View> candidate_datacentres(const Operation& op) const;
-    /// Records a replica's response to a read. Only State::yes counts towards the quorum.
-    void count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::State state);
-    /// Lets the responses of recently restarted replicas, which may be stale, count. Returns false if there are none.
-    bool count_returned(Operation& op);
     /// If a recently restarted replica has responded, starts a short wait for the other replicas, whose data is more
     /// likely to be current. Returns whether the read is waiting.
     bool await_others(const port::Turn& turn, Operation& op) const;
+
     /// Records a replica's round-trip time for the failure detector, for speculative reads and for the slow log.
     void note_response_time(const port::Turn& turn, Operation& op, NodeId node, const wire::Waited& theirs);
     /// Records a replica's round-trip time for the slow log only.
     void note_wait(const port::Turn& turn, Operation& op, ReplicaRequest& ask, const wire::Waited& theirs) const {
         const Instant since = ask.heard.us > ask.sent.us ? ask.heard : ask.sent;
         ask.heard = turn.now.steady;
-        op.waits.note_response(turn, since, ask.target.node, theirs, members_);
+        op.waits.note_response(turn, since, ask.target.node, theirs, context_.members);
     }
     /// Records for the slow log that the operation has given up on this response, or is asking another replica too.
     void note_unanswered(const port::Turn& turn, Operation& op, const ReplicaRequest& ask);
     /// Records for the slow log what the operation is waiting for when it times out or starts its stage over.
     void note_pending(const port::Turn& turn, Operation& op);
+
     /// Adds a node's name and address to an error that it reported.
     Error with_node_name(NodeId node, Error error) const;
     /// Schedules a repeat of the stage after a replica reported another epoch. Returns false if it is too late for
     /// that.
     bool wait_for_epoch(const port::Turn& turn, Operation& op);
-    /// Recomputes the quorum sizes from the current ring and table settings.
-    Result<void> renew_needs(Operation& op) const;
 
     static bool may_speculate(const Operation& op);
     static LatencyTracker::Read read_kind(const Operation& op);
-    /// Returns the oldest unanswered request that the operation could continue without, or nullptr.
-    ReplicaRequest* next_silent(Operation& op) const;
-    /// Whether a node that has left a request unanswered has sent nothing else lately either. A node that is only busy
-    /// keeps responding to other requests, and turning to a fallback node would then add to the load.
-    bool seems_gone(const port::Turn& turn, NodeId node) const;
     LatencyTracker& timings() { return timings_; }
     const LatencyTracker& timings() const { return timings_; }
     SlowRequests& slow() { return slow_; }
 
 private:
-    bool is_joint(Token token) const;
-
-    const AdmissionContext& context_;
+    const CoordinatorContext& context_;
     const tables::GroupCommit& syncs_;
-    member::Members& members_;
     LatencyTracker timings_;
     SlowRequests slow_;
     base::Slab<Operation> slots_;

@@ -6,6 +6,10 @@
 
 namespace ashlar::request {
 
+/// Ends the error message of every write that may have been applied. Nodes before protocol 18 look for these words.
+inline constexpr View may_still_land = "; the write may still land";
+inline constexpr View was_away_words = "this node was paused, so the request may have timed out; try again";
+
 Error table_dropped();
 /// Returns the error for a request that could not be sent to a replica.
 Error not_asked();

@@ -15,6 +15,9 @@
 
 namespace ashlar::request {
 
+/// After this time without a response, a replica is reported as silent and the request continues without it if it can.
+/// The value is well above a round trip between continents.
+inline constexpr Duration silent_after = milliseconds(500);
 inline constexpr Duration late_after = milliseconds(50);
 
 /// Returns the time from which a write no longer waits for this node, even if the node seems to be alive.
@@ -24,8 +27,17 @@ inline Instant write_gives_up_at(const ReplicaRequest& ask) {
 
 /// Returns when Supervisor next acts on this unanswered request.
 inline Instant silence_due_at(const Operation& op, const ReplicaRequest& ask) {
-    if (!ask.is_late && ask.relay.value == 0) return ask.sent + late_after;
-    return ask.is_silent && op.stage() != Stage::reading ? write_gives_up_at(ask) : ask.sent + silent_after;
+    if (ask.delay == ReplicaRequest::Delay::timely && ask.relay.value == 0) return ask.sent + late_after;
+    return ask.is_silent() && op.stage() != Stage::reading ? write_gives_up_at(ask) : ask.sent + silent_after;
+}
+
+/// Returns the unanswered request that is due first, among those that the operation could continue without, or nullptr.
+ReplicaRequest* next_silent(Operation& op, NodeId self);
+
+/// Whether a node that has left a request unanswered has sent nothing else lately either. A node that is only busy
+/// keeps responding to other requests, and turning to a fallback node would then add to the load.
+inline bool seems_gone(const member::Members& members, NodeId node, Instant now) {
+    return members.heard(node) + Duration{silent_after.us / 2} <= now;
 }
 
 /// Remembers the nodes that have left a request unanswered, until they show a sign of life.

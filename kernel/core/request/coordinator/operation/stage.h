@@ -15,8 +15,8 @@ enum class Stage : std::uint8_t {
     queued,           ///< The request waits for its key's lock, for the first gossip, or for scan memory.
     reading,          ///< ReadPhase waits for a quorum of replicas.
     deciding,         ///< ReadPhase has its quorum. The operation leaves this stage within the same step.
-    looking_up,       ///< VersionMaker waits for this node's entry, on which the new version builds.
-    resending,        ///< VersionMaker waits for this node's entry, which already contains the write.
+    looking_up,       ///< PlanPhase waits for this node's entry, on which the new version builds.
+    resending,        ///< PlanPhase waits for this node's entry, which already contains the write.
     writing,          ///< WritePhase waits for a quorum of replicas.
     completing,       ///< The client has its reply, and WritePhase waits for the remaining replicas.
     filling_page,     ///< ScanCoordinator waits for the segments of this page.

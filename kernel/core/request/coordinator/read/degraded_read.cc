@@ -36,7 +36,7 @@ bool accept_degraded(const port::Turn& turn, Operation& op, const tables::Served
     Quorum quorum = with_substitutes(op, table, which);
     if (!quorum.enough() || !is_key_known(turn, op, table)) return false;
     op.quorum = std::move(quorum);
-    op.reading.is_degraded = true;
+    op.outcome.is_degraded = true;
     return true;
 }
 

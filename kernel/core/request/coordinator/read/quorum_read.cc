@@ -3,19 +3,26 @@
 #include <algorithm>
 
 #include "kit/checksum.h"
+#include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
-#include "request/coordinator/plan/retries.h"
 #include "request/coordinator/read/degraded_read.h"
+#include "request/coordinator/rules/judge_retry.h"
 
 namespace ashlar::request {
 namespace {
 
+/// The merged entry once a read has succeeded, nothing while it waits, or the error with which it fails.
+using Progress = Result<std::optional<View>>;
 constexpr std::optional<View> not_yet;
+
+Error too_few_readers(const Operation& op) {
+    return too_few(op, "have complete data for its range");
+}
 
 /// Whether every request has been answered or is overdue, so that nothing better can be expected.
 bool has_only_silent_requests(const Operation& op) {
     for (const ReplicaRequest& ask : op.asks)
-        if (ask.state == ReplicaRequest::State::waiting && !ask.is_silent) return false;
+        if (ask.is_waiting() && !ask.is_silent()) return false;
     return true;
 }
 
@@ -28,10 +35,40 @@ std::optional<Quorum> as_write_quorum(const Operation& op, const tables::ServedT
     for (const ReplicaRequest& ask : op.asks) {
         const View datacentre = table.placement->datacentre_of(ask.target.node);
         quorum.ask(datacentre, false);
-        if (ask.state == ReplicaRequest::State::waiting) continue;
+        if (ask.is_waiting()) continue;
         quorum.add(Quorum::Answer{ask.state == ReplicaRequest::State::yes, true, false, false, datacentre});
     }
     return quorum;
+}
+
+// The next three functions continue a read whose pending requests are all overdue, or whose quorum `is_short`, which
+// means that the replicas cannot complete it.
+
+/// The read before a sloppy write makes do with whatever responses it gets.
+Progress continue_partial_read(const Operation& op, bool is_short) {
+    if (!is_short || op.awaits_replicas()) return not_yet;
+    const bool has_response =
+        std::ranges::any_of(op.asks, [](const ReplicaRequest& ask) { return ask.state != ReplicaRequest::State::no; });
+    if (has_response || op.write_level.level == Level::any) return std::optional<View>(op.gathered);
+    return too_few_readers(op);
+}
+
+/// The read before a strict write needs only as many replicas as the write.
+Progress continue_as_write_quorum(const Operation& op, const tables::ServedTable& table, bool is_short) {
+    const std::optional<Quorum> quorum = as_write_quorum(op, table);
+    if (has_only_silent_requests(op) && quorum && quorum->enough()) return std::optional<View>(op.gathered);
+    if (op.awaits_replicas() && (!is_short || (quorum && !quorum->impossible({})))) return not_yet;
+    return too_few_readers(op);
+}
+
+/// Any other read may be completed by substitutes, and is then degraded.
+Progress continue_with_substitutes(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
+    const Substitutes which = op.avoids_degraded ? Substitutes::with_key : Substitutes::all;
+    if (has_only_silent_requests(op) && op.reading.has_substitutes && accept_degraded(turn, op, table, which))
+        return std::optional<View>(op.gathered);
+    const Quorum quorum = with_substitutes(op, table, which);
+    if (op.awaits_replicas() && !quorum.impossible(candidate_datacentres(op, table))) return not_yet;
+    return op.reading.has_substitutes && quorum.enough() ? no_replica_knows(table) : too_few_readers(op);
 }
 
 }  // namespace
@@ -64,48 +101,27 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
         if (op.quorum.enough()) return std::optional<View>(op.gathered);
         if (op.reading.has_substitutes && accept_degraded(turn, op, *table, Substitutes::with_key))
             return std::optional<View>(op.gathered);
-        auto target = Operations::next_candidate(op, *table);
+        auto target = next_candidate(op, *table);
         if (!target) break;
         auto answer = ask(turn, op, *target);
         if (!answer) continue;
         count(op, op.asks.back(), *answer);
         if (auto kept = keep(op, *table, *answer, op.asks.back().hash); !kept) return kept.error();
     }
-    // This is the usual case: the pending responses are enough, and none of them is overdue.
-    const bool is_overdue = has_only_silent_requests(op);
-    if (!is_overdue && !op.quorum.impossible({})) {
-        (void)ops_.await_others(turn, op);
-        return not_yet;
-    }
     if (ops_.await_others(turn, op)) return not_yet;
-    const std::vector<View> askable = ops_.candidate_datacentres(op);
-    const bool is_short = op.quorum.impossible(askable);
-    if (is_short && ops_.count_returned(op)) return advance(turn, op);
-    if (op.tolerates_partial_read()) {
-        if (!is_short || op.awaits_replicas()) return not_yet;
-        const bool heard = std::any_of(op.asks.begin(), op.asks.end(), [](const ReplicaRequest& ask) {
-            return ask.state != ReplicaRequest::State::no;
-        });
-        // At consistency level `any`, a write proceeds even if no replica has responded to its initial read.
-        if (heard || op.write_level.level == Level::any) return std::optional<View>(op.gathered);
-    } else if (op.reads_at_least_write_quorum()) {
-        const std::optional<Quorum> quorum = as_write_quorum(op, *table);
-        if (is_overdue && quorum && quorum->enough()) return std::optional<View>(op.gathered);
-        if (op.awaits_replicas() && (!is_short || (quorum && !quorum->impossible({})))) return not_yet;
-    } else {
-        const Substitutes which = op.avoids_degraded ? Substitutes::with_key : Substitutes::all;
-        if (is_overdue && op.reading.has_substitutes && accept_degraded(turn, op, *table, which))
-            return std::optional<View>(op.gathered);
-        if (op.awaits_replicas() && !with_substitutes(op, *table, which).impossible(askable)) return not_yet;
-        if (op.reading.has_substitutes && with_substitutes(op, *table, which).enough()) return no_replica_knows(*table);
-    }
-    return too_few(op, "have complete data for its range");
+    // This is the usual case: the pending responses are enough, and none of them is overdue.
+    if (!has_only_silent_requests(op) && !op.quorum.impossible({})) return not_yet;
+    const bool is_short = op.quorum.impossible(candidate_datacentres(op, *table));
+    if (is_short && count_returned(context_, op)) return advance(turn, op);
+    if (op.tolerates_partial_read()) return continue_partial_read(op, is_short);
+    if (op.reads_at_least_write_quorum()) return continue_as_write_quorum(op, *table, is_short);
+    return continue_with_substitutes(turn, op, *table);
 }
 
 std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation& op, const tables::Target& target) {
     tables::ServedTable& table = context_.catalogue.at(op.table);
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
-    if (ops_.reads_both_rings(op)) op.asks.back().sides = table.placement->sides(op.token, target.node);
+    if (reads_both_rings(context_, op)) op.asks.back().sides = table.placement->sides(op.token, target.node);
     op.quorum.ask(table.placement->datacentre_of(target.node), false, op.asks.back().sides);
     EntryKey key{op.token, op.table, op.key};
     if (target.node == context_.catalogue.self()) {
@@ -117,7 +133,7 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
     // Once an entry has been received, a hash is enough to tell whether another replica holds the same.
     op.asks.back().digest = op.reading.gathered_hash != 0;
     wire::ReadRequest ask{ops_.ref_of(op.id), op.term, key, op.asks.back().digest, op.deadline - turn.now.steady};
-    if (op.may_repeat) {
+    if (op.retry.awaits_verdict()) {
         ask.checks_retry = true;
         ask.request = op.request;
         ask.request_age = age_of_request(op, turn.now.wall);
@@ -134,14 +150,17 @@ void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult
     bool counts =
         answer.ok && (ask.target.owner() ? answer.complete || ask.sides == ring::wanted_side : holds && op.writes());
     if (!counts && answer.ok && !op.strict && !op.writes()) op.reading.has_substitutes = true;
-    ask.returned = counts && ask.target.owner() && answer.returned && !op.reading.counts_returned;
+    ask.returned = counts && ask.target.owner() && answer.returned && !op.returned_wait.is_over;
     if (!answer.ok) op.trouble = answer.error;
     ask.hash = answer.hash;
     // If other replicas are read too, this node's own entry needs a hash for the comparison with theirs.
     if (ask.hash == 0 && holds && (op.asks.size() > 1 || op.quorum.achieved().needed > 1))
         ask.hash = kit::checksum(answer.entry);
     using State = ReplicaRequest::State;
-    ops_.count_read(op, ask, counts && !ask.returned ? State::yes : answer.ok ? State::lacks : State::no);
+    count_read(op, context_.catalogue.at(op.table), ask,
+               counts && !ask.returned ? State::yes
+               : answer.ok             ? State::lacks
+                                       : State::no);
     if (!answer.ok) (void)add_stand_in(op, ask.target);
 }
 
@@ -157,7 +176,8 @@ bool QuorumRead::add_stand_in(Operation& op, const tables::Target& absent) {
         asked.push_back(target.node);
         if (!target.owner() && !has_failed) ++stand_ins;
     };
-    for (const ReplicaRequest& ask : op.asks) note(ask.target, ask.is_silent || ask.state == ReplicaRequest::State::no);
+    for (const ReplicaRequest& ask : op.asks)
+        note(ask.target, ask.is_silent() || ask.state == ReplicaRequest::State::no);
     for (const tables::Target& candidate : op.candidates) note(candidate, false);
     const Walk& walk = context_.catalogue.at(op.table).placement->walk(op.token);
     if (stand_ins >= walk.owners) return false;
@@ -214,6 +234,12 @@ bool QuorumRead::is_any_behind(const Operation& op, bool shows_value) {
     return op.asks.size() > 1 && std::ranges::any_of(op.asks, [&](const ReplicaRequest& ask) {
                return ask.state == ReplicaRequest::State::yes &&
                       is_behind(ask.hash, op.reading.gathered_hash, shows_value);
+           });
+}
+
+bool QuorumRead::is_held_by_all(const Operation& op) {
+    return op.asks.size() < 2 || std::ranges::all_of(op.asks, [&op](const ReplicaRequest& ask) {
+               return ask.state != ReplicaRequest::State::yes || ask.hash == op.reading.gathered_hash;
            });
 }
 

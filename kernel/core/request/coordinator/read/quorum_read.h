@@ -13,7 +13,7 @@ namespace ashlar::request {
 
 class QuorumRead {
 public:
-    QuorumRead(const AdmissionContext& context, Operations& ops, LocalReplica& replica, Meter& meter)
+    QuorumRead(const CoordinatorContext& context, Operations& ops, LocalReplica& replica, Meter& meter)
         : context_(context),
           ops_(ops),
           replica_(replica),
@@ -36,6 +36,8 @@ public:
     void repair_replicas(const port::Turn& turn, Operation& op, View entry, bool shows_value);
     /// Whether a replica that counted towards the quorum lacks part of the entry that was read.
     static bool is_any_behind(const Operation& op, bool shows_value);
+    /// Whether every replica that counted towards the quorum holds exactly the entry that was read.
+    static bool is_held_by_all(const Operation& op);
 
 private:
     void count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer);
@@ -43,7 +45,7 @@ private:
     Result<void> keep(Operation& op, const tables::ServedTable& table, const LocalReadResult& answer,
                       std::uint64_t hash);
 
-    const AdmissionContext& context_;
+    const CoordinatorContext& context_;
     Operations& ops_;
     LocalReplica& replica_;
     Meter::Counter& repairs_;

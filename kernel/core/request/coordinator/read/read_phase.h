@@ -1,28 +1,19 @@
-// Reads a key from a quorum, and then either answers the client or starts the write that had to read first.
+// Reads a key from a quorum, for a get or before a write, and passes the result to RequestLifecycle::read_finished().
 #pragma once
 
-#include "request/coordinator/plan/version_maker.h"
+#include "request/coordinator/operation/request_lifecycle.h"
 #include "request/coordinator/read/quorum_read.h"
 
 namespace ashlar::request {
 
 class ReadPhase {
 public:
-    ReadPhase(const AdmissionContext& context, Operations& ops, RequestLifecycle& lifecycle, LocalReplica& replica,
-              Replies& replies, Touch& touch, Retries& retries, VersionMaker& versions, WritePhase& writes,
+    ReadPhase(const CoordinatorContext& context, Operations& ops, RequestLifecycle& lifecycle, LocalReplica& replica,
               Meter& meter)
-        : context_(context),
-          ops_(ops),
-          lifecycle_(lifecycle),
-          replicas_(context, ops, replica, meter),
-          replies_(replies),
-          touch_(touch),
-          retries_(retries),
-          versions_(versions),
-          writes_(writes) {}
+        : context_(context), ops_(ops), lifecycle_(lifecycle), replicas_(context, ops, replica, meter) {}
 
     void begin(const port::Turn& turn, Operation& op);
-    /// Asks more replicas if the quorum needs them, and acts on the result once it is complete.
+    /// Asks more replicas if the quorum needs them, and finishes the read once it is complete.
     void advance(const port::Turn& turn, Operation& op);
     void hear(const port::Turn& turn, NodeId from, const wire::ReadResponse& answer);
     /// Counts a replica's response, unless none is expected from that replica.
@@ -31,20 +22,18 @@ public:
     void speculate(const port::Turn& turn, Operation& op, const tables::Target& target);
     /// Continues the read without a replica that has been silent for too long.
     void pass_by(const port::Turn& turn, Operation& op, ReplicaRequest& silent);
+    /// Performs read repair: sends the entry that was read to every replica whose response was stale.
+    void repair_replicas(const port::Turn& turn, Operation& op, const FoundEntry& found) {
+        replicas_.repair_replicas(turn, op, found.bytes, found.has_value());
+    }
 
 private:
     void complete(const port::Turn& turn, Operation& op, View entry, bool is_own);
-    void confirm_context(const port::Turn& turn, Operation& op, const Reading* reading);
 
-    const AdmissionContext& context_;
+    const CoordinatorContext& context_;
     Operations& ops_;
     RequestLifecycle& lifecycle_;
     QuorumRead replicas_;
-    Replies& replies_;
-    Touch& touch_;
-    Retries& retries_;
-    VersionMaker& versions_;
-    WritePhase& writes_;
     Reading reading_;
 };
 

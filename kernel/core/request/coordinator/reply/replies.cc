@@ -1,10 +1,10 @@
 #include "request/coordinator/reply/replies.h"
 
-#include <charconv>
 #include <utility>
 
 #include "kit/text.h"
-#include "request/coordinator/internal_reads.h"
+#include "request/coordinator/operation/replica_choice.h"
+#include "request/coordinator/operation/request_errors.h"
 #include "request/mirror/mirror_rules.h"
 #include "request/versions/client_context.h"
 
@@ -16,29 +16,12 @@ constexpr std::size_t batch_pages = 4;
 
 }  // namespace
 
-void note_sum(const tables::ServedTable& table, WallTime now, View entry, Reading& scratch, Operation& op) {
-    // Counters are small, so larger entries are not worth decoding.
-    constexpr std::size_t counter_bytes_max = 4096;
-    if (!is_operation(table, op) || entry.size() > counter_bytes_max) return;
-    if (!table.resolver.resolver->read(entry, now, scratch)) return;
-    op.writing.sum.reset();
-    for (const Version& version : scratch.versions) {
-        if (version.kind != VersionKind::value || version.value_kind != "counter") continue;
-        std::int64_t sum = 0;
-        const char* end = version.value.data() + version.value.size();
-        if (std::from_chars(version.value.data(), end, sum).ptr != end) continue;
-        op.writing.sum = sum;
-        return;
-    }
-}
-
 /// Whether the client can retry without harm. If the write may have been applied, only a remove with a context is safe,
 /// and not under last-write-wins. A repeated put would add a sibling or replace a later write.
 bool Replies::retry_safe(const Operation& op) const {
-    if (!op.writing.applied) return true;
+    if (!op.outcome.may_be_applied) return true;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    return op.call == port::Call::remove && !op.replaces_found() && table != nullptr &&
-           !table->resolver.stamps_decide();
+    return op.is_remove() && !op.replaces_found() && table != nullptr && !table->rules.is_last_write_wins;
 }
 
 /// Extends the error with the number of replicas that responded, and with whether the write may have been applied.
@@ -46,22 +29,22 @@ port::Failure Replies::failure_of(const Operation& op, const port::Rejection& wh
     port::Failure failure(why);
     const bool is_unknown = why.reason == wire::Reason::outcome_unknown;
     failure.retry_safe = retry_safe(op) && !is_unknown;
-    failure.may_have_landed = op.writing.applied || is_unknown;
+    failure.may_have_landed = op.outcome.may_be_applied || is_unknown;
     failure.achieved = achieved(op);
     const auto lack = op.quorum.lack();
     if (why.error.code == Code::unavailable && lack && lack->can < lack->must)
         failure.error.detail +=
             kit::text(": ", lack->must, " required", lack->place(), ", ", lack->can, " of ", lack->of, " available");
     // The node that has forwarded a write adds these words itself.
-    if (op.writing.applied && !is_unknown && op.target != &origin_) failure.error.detail.append(may_still_land);
+    if (op.outcome.may_be_applied && !is_unknown && op.target != &origin_) failure.error.detail.append(may_still_land);
     return failure;
 }
 
 /// Returns the quorum's counts, including the hints that this node will store when the write ends.
 port::Achieved Replies::achieved(const Operation& op) const {
     port::Achieved out = op.quorum.achieved();
-    out.degraded = op.reading.is_degraded;
-    out.hints += static_cast<std::uint32_t>(writes_.without_write(op, false).size());
+    out.degraded = op.outcome.is_degraded;
+    out.hints += static_cast<std::uint32_t>(without_write(context_, op, false).size());
     return out;
 }
 
@@ -82,7 +65,7 @@ void Replies::send_found(const port::Turn& turn, const Operation& op, const Read
         for (port::ReplyVersion& version : values_) version.value = {};
     write_context(op, reading);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    reply.latest_wins = table != nullptr && table->resolver.stamps_decide();
+    reply.latest_wins = table != nullptr && table->rules.is_last_write_wins;
     reply.item.values = values_;
     reply.item.context = reply_context_;
     reply.found = !values_.empty();
@@ -97,10 +80,9 @@ void Replies::send_written(const port::Turn& turn, const Operation& op) {
                  reply_context_);
     reply.item.context = reply_context_;
     // Only a replica can tell that a key did not exist.
-    reply.found = op.writing.found ||
-                  (op.call == port::Call::remove && !op.lookup.is_complete && op.quorum.achieved().owners == 0);
+    reply.found = op.outcome.found || (op.is_remove() && !op.outcome.knows_key && op.quorum.achieved().owners == 0);
     // A fallback node, or a replica that is being rebuilt, holds only a part of the counter.
-    if (op.writing.sum && !op.without_values && op.lookup.is_complete) reply.sum = op.writing.sum;
+    if (op.outcome.sum && !op.without_values && op.outcome.knows_key) reply.sum = op.outcome.sum;
     reply.stored = true;
     op.target->reply(turn, op, reply);
 }
@@ -129,13 +111,13 @@ port::Failure Replies::refusal_of(const Operation& op, const port::Rejection& wh
 void Replies::ToClient::reply(const port::Turn& turn, const Operation& op, port::Reply& reply) {
     // A scan's reply is already complete. Its latency depends on its size, so it is not used to pace background work.
     if (op.call != port::Call::scan) replies.complete(turn, op, reply);
-    reply.item.achieved.timing = replies.ops_.slow().answered(turn, op, false);
+    reply.item.achieved.timing = replies.ops_.slow().answered(turn, op.table, op.key, op, false);
     turn.effects.reply(op.ticket, reply);
 }
 
 void Replies::ToClient::refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) {
     port::Failure failure = replies.refusal_of(op, why);
-    failure.achieved.timing = replies.ops_.slow().answered(turn, op, true);
+    failure.achieved.timing = replies.ops_.slow().answered(turn, op.table, op.key, op, true);
     turn.effects.refuse(op.ticket, failure);
 }
 
@@ -159,14 +141,6 @@ void Replies::ToOrigin::reply(const port::Turn& turn, const Operation& op, port:
 
 void Replies::ToOrigin::refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) {
     replies.forwarder_.refuse(turn, op, replies.refusal_of(op, why));
-}
-
-void ReadListener::reply(const port::Turn&, const Operation& op, port::Reply& reply) {
-    found(op.ticket, reply.item);
-}
-
-void ReadListener::refuse(const port::Turn&, const Operation& op, const port::Rejection& why) {
-    failed(op.ticket, why.error);
 }
 
 void Replies::refuse(const port::Turn& turn, port::Ticket ticket, const port::Rejection& why,
@@ -247,7 +221,7 @@ void Replies::count_answer(const port::Turn& turn, const Operation& op) {
     Batch& batch = batches_.at(op.batch);
     if (--batch.left != 0) return;
     OwnedAnswer& last = batch.answers[op.place];
-    last.achieved.timing = ops_.slow().answered(turn, op, last.failure.has_value());
+    last.achieved.timing = ops_.slow().answered(turn, op.table, op.key, op, last.failure.has_value());
     send_batch(turn, op.batch);
 }
 

@@ -8,22 +8,13 @@
 #include "request/coordinator/forward/forwarder.h"
 #include "request/coordinator/operation/operations.h"
 #include "request/coordinator/reply/batch.h"
-#include "request/coordinator/write/quorum_write.h"
 
 namespace ashlar::request {
 
-/// Notes the counter's value in `entry` for the reply, if the write is an increment of a CRDT counter.
-void note_sum(const tables::ServedTable& table, WallTime now, View entry, Reading& scratch, Operation& op);
-
 class Replies {
 public:
-    Replies(const AdmissionContext& context, Operations& ops, const QuorumWrite& writes, Forwarder& forwarder,
-            Meter& meter)
-        : context_(context),
-          ops_(ops),
-          writes_(writes),
-          forwarder_(forwarder),
-          refusals_(meter.status_only("request_refusals")) {}
+    Replies(const CoordinatorContext& context, Operations& ops, Forwarder& forwarder, Meter& meter)
+        : context_(context), ops_(ops), forwarder_(forwarder), refusals_(meter.status_only("request_refusals")) {}
 
     ReplyTarget& client() { return client_; }
     /// Returns the reply target for the items of a batch, whose operations must have `batch` and `place` set.
@@ -77,9 +68,8 @@ private:
     void count_answer(const port::Turn& turn, const Operation& op);
     void send_batch(const port::Turn& turn, base::SlotId id);
 
-    const AdmissionContext& context_;
+    const CoordinatorContext& context_;
     Operations& ops_;
-    const QuorumWrite& writes_;
     Forwarder& forwarder_;
     Meter::Counter& refusals_;
     ToClient client_{*this};

@@ -3,6 +3,7 @@
 // which is harmless because entries are joined.
 #include <algorithm>
 
+#include "request/coordinator/operation/silence.h"
 #include "request/coordinator/write/quorum_write.h"
 #include "wire/codec.h"
 
@@ -58,7 +59,7 @@ bool QuorumWrite::write_by_relay(const port::Turn& turn, Operation& op, const st
         }
         if (!ops_.send(turn, relay.node, ask)) continue;
         far_copies_.add();
-        op.writing.applied = true;
+        op.outcome.may_be_applied = true;
         for (std::size_t other : places)
             if (other != place) op.asks[other].relay = relay.node;
         return true;
@@ -70,7 +71,7 @@ void QuorumWrite::write_directly(const port::Turn& turn, Operation& op, NodeId r
     const std::size_t asked = op.asks.size();
     for (std::size_t i = 0; i < asked; ++i) {
         ReplicaRequest& ask = op.asks[i];
-        if (ask.state != ReplicaRequest::State::waiting || ask.relay.value == 0) continue;
+        if (!ask.is_waiting() || ask.relay.value == 0) continue;
         const bool late = ask.sent + silent_after <= turn.now.steady;
         if (relay.value == 0 ? !late : ask.relay != relay) continue;
         ask.relay = {};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
 
 namespace ashlar::request {
@@ -20,7 +21,8 @@ bool is_kept_free(const Quorum& quorum, const ring::Placement& placement, const 
 Result<void> QuorumWrite::claim_memory(Operation& op, View entry) {
     // The write's own value was counted when the write was admitted.
     const std::uint64_t admitted = op.value.size() + affordable_value_bytes(context_.limits);
-    if (entry.size() <= std::min<std::uint64_t>(admitted, context_.limits.entry_bytes) || op.writing.applied) return {};
+    if (entry.size() <= std::min<std::uint64_t>(admitted, context_.limits.entry_bytes) || op.outcome.may_be_applied)
+        return {};
     op.large_claim.reset();
     auto claim = replica_.large_entries().claim(op.gathered.size() + entry.size());
     if (!claim) return claim.error();
@@ -31,8 +33,9 @@ Result<void> QuorumWrite::claim_memory(Operation& op, View entry) {
 Result<void> QuorumWrite::begin(const port::Turn& turn, Operation& op, tables::ServedTable& table, View entry) {
     op.enter(Stage::writing);
     const Walk& walk = table.placement->writers(op.token);
-    ops_.begin_quorum(op, op.write_needs, table, walk, TokenRange{op.token, op.token});
-    for (const tables::Target& target : ops_.writers(table, walk)) {
+    begin_round(context_, op, op.write_needs, table, walk, TokenRange{op.token, op.token});
+    table.orders->as_of(context_.members.changes());
+    for (const tables::Target& target : table.orders->writers(walk, context_.catalogue.self(), context_.health)) {
         if (!target.owner() && is_kept_free(op.quorum, *table.placement, target)) continue;
         op.asks.push_back(ReplicaRequest{target, turn.now.steady});
         op.quorum.ask(datacentre_of(table, target), !target.owner(), sides_of(table, op, target));
@@ -67,14 +70,14 @@ Result<void> QuorumWrite::write_at(const port::Turn& turn, Operation& op, std::s
     context_.catalogue.loads().write(key, entry.size());
     // If this node is a fallback node, it also stores a hint.
     auto answer =
-        replica_.write(turn, LocalWrite{op.id, key, entry, op.sync, op.asks[place].target.absent, op.lookup.seen_at});
+        replica_.write(turn, LocalWrite{op.id, key, entry, op.sync, op.asks[place].target.absent, op.writing.built_on});
     if (answer && !answer->ok) return answer->error;
-    op.writing.applied = true;
+    op.outcome.may_be_applied = true;
     // Only a client's request ID is remembered, because clients never retry with an ID that a node generated.
     if (op.has_client_id())
-        recent_.add(name_of(op),
-                    {replica_.applied(), op.writing.made, op.written, op.writing.found, op.stamp, what_of(op)},
-                    turn.now.steady);
+        context_.requests.coordinated.add(
+            name_of(op), {replica_.applied(), op.outcome.made, op.written, op.outcome.found, op.stamp, content_of(op)},
+            turn.now.steady);
     ops_.release_key(op);
     if (answer) count(op, op.asks[place], *answer);
     return {};
@@ -110,7 +113,7 @@ void QuorumWrite::write_there(const port::Turn& turn, Operation& op, std::size_t
     const tables::Target target = op.asks[place].target;
     op.asks[place].is_unsent = false;
     if (ops_.send(turn, target.node, to_message(turn, op, target))) {
-        op.writing.applied = true;
+        op.outcome.may_be_applied = true;
         if (!context_.health.near(target.node, context_.catalogue.self())) far_copies_.add();
         return;
     }
@@ -120,7 +123,7 @@ void QuorumWrite::write_there(const port::Turn& turn, Operation& op, std::size_t
         now - op.asks[place].sent < op.deadline - now) {
         constexpr Duration pause = milliseconds(10);
         op.asks[place].is_unsent = true;
-        op.writing.send_at = now + pause;
+        op.send_at = now + pause;
         return ops_.park(op.id);
     }
     count(op, op.asks[place], LocalWriteResult{false, not_asked(), false});
@@ -155,8 +158,9 @@ std::optional<LocalWriteResult> QuorumWrite::confirm(const port::Turn& turn, Ope
                                                      Sequence sequence) {
     ops_.release_key(op);
     op.enter(Stage::writing);
-    op.writing.applied = true;
-    ops_.begin_quorum(op, op.write_needs, table, table.placement->writers(op.token), TokenRange{op.token, op.token});
+    op.outcome.may_be_applied = true;
+    begin_round(context_, op, op.write_needs, table, table.placement->writers(op.token),
+                TokenRange{op.token, op.token});
     const NodeId self = context_.catalogue.self();
     op.quorum.ask(table.placement->datacentre_of(self), false);
     op.asks.push_back(ReplicaRequest{tables::Target{self, {}}, turn.now.steady});
@@ -184,26 +188,9 @@ bool QuorumWrite::count_response(const port::Turn& turn, Operation& op, NodeId f
     return true;
 }
 
-std::vector<NodeId> QuorumWrite::without_write(const Operation& op, bool ended) const {
-    std::vector<NodeId> out;
-    tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (!op.is_writing() || !op.writing.applied || op.entry.empty() || table == nullptr) return out;
-    const Walk& walk = table->placement->writers(op.token);
-    for (std::uint32_t i = 0; i < walk.owners; ++i) {
-        const NodeId owner = walk.nodes[i];
-        const bool held = std::any_of(op.asks.begin(), op.asks.end(), [&](const ReplicaRequest& ask) {
-            const bool has =
-                ask.state == ReplicaRequest::State::yes || (!ended && ask.state == ReplicaRequest::State::waiting);
-            return has && (ask.target.node == owner || ask.target.absent == owner);
-        });
-        if (!held && owner != context_.catalogue.self()) out.push_back(owner);
-    }
-    return out;
-}
-
 void QuorumWrite::keep_hints(const port::Turn& turn, const Operation& op) {
     const NodeId self = context_.catalogue.self();
-    for (NodeId owner : without_write(op, true)) {
+    for (NodeId owner : without_write(context_, op, true)) {
         // The hint can refer to this node's own copy only if this node is still a replica and has stored the write.
         const Walk& walk = context_.catalogue.at(op.table).placement->writers(op.token);
         const bool here = tables::is_owner(walk, self) &&

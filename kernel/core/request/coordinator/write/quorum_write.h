@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "ashlar/host.h"
-#include "kit/hash.h"
 #include "request/coordinator/operation/operations.h"
 #include "request/replica/local_replica.h"
 #include "tables/group_commit.h"
@@ -16,25 +15,15 @@
 
 namespace ashlar::request {
 
-/// name_of() returns a write's key in RecentRequests, and what_of() the hash of its value, which a retry must match.
-inline RecentRequests::Name name_of(const Operation& op) {
-    return RecentRequests::Name{op.request, op.table, kit::hash64(op.key)};
-}
-inline std::uint64_t what_of(const Operation& op) {
-    return op.call == port::Call::remove ? RecentRequests::removal : kit::hash64(op.value);
-}
-
 class QuorumWrite {
 public:
-    /// Every write with a client's request ID that this node stores is added to `recent`.
-    QuorumWrite(const AdmissionContext& context, Operations& ops, LocalReplica& replica, tables::GroupCommit& syncs,
-                tables::HintStore& hints, RecentRequests& recent, Meter& meter)
+    QuorumWrite(const CoordinatorContext& context, Operations& ops, LocalReplica& replica, tables::GroupCommit& syncs,
+                tables::HintStore& hints, Meter& meter)
         : context_(context),
           ops_(ops),
           replica_(replica),
           syncs_(syncs),
           hints_(hints),
-          recent_(recent),
           far_copies_(meter.metric("ashlar_cross_datacentre_writes_total",
                                    "Copies of writes sent to other data centres.", "cross_datacentre_writes",
                                    "request_far_copies")) {}
@@ -60,9 +49,6 @@ public:
     /// Writes directly to the remote replicas for which the node `relay` has failed to pass the write on. If `relay` is
     /// not set, it does so for every relay that is overdue.
     void write_directly(const port::Turn& turn, Operation& op, NodeId relay);
-    /// Returns the replicas for which the write is stored neither on the replica nor on a fallback node. Unanswered
-    /// requests count as successful unless the write has `ended`.
-    std::vector<NodeId> without_write(const Operation& op, bool ended) const;
     /// Stores a hint for every replica that lacks a write that has ended.
     void keep_hints(const port::Turn& turn, const Operation& op);
 
@@ -79,12 +65,11 @@ private:
     static ring::Sides sides_of(const tables::ServedTable& table, const Operation& op, const tables::Target& target);
     bool write_by_relay(const port::Turn& turn, Operation& op, const std::vector<std::size_t>& places);
 
-    const AdmissionContext& context_;
+    const CoordinatorContext& context_;
     Operations& ops_;
     LocalReplica& replica_;
     tables::GroupCommit& syncs_;
     tables::HintStore& hints_;
-    RecentRequests& recent_;
     Meter::Counter& far_copies_;
 };
 

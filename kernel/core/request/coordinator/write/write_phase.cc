@@ -1,26 +1,32 @@
 #include "request/coordinator/write/write_phase.h"
 
-#include <algorithm>
-
 #include "request/coordinator/operation/request_errors.h"
 
 namespace ashlar::request {
 
-void WritePhase::begin(const port::Turn& turn, Operation& op, View entry) {
+void WritePhase::begin(const port::Turn& turn, Operation& op, View entry, Sequence built_on) {
+    op.writing.built_on = built_on;
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     if (auto chosen = replicas_.begin(turn, op, *table, entry); !chosen)
         return lifecycle_.refuse(turn, op.id, chosen.error());
     // A node must store every version that it creates, so it writes its own copy first, and forwards the write to
-    // another replica if that fails. A touch creates no version, so it continues with the other replicas.
+    // another replica if that fails. A read that writes its result back creates none, and goes on without that copy.
     const auto kept = replicas_.write_here(turn, op, entry);
-    if (!kept && !op.is_touching()) {
+    if (!kept && op.writes()) {
         if (!forwarder_.forward_unkept(turn, op, kept.error().code)) lifecycle_.refuse(turn, op.id, kept.error());
         return;
     }
     replicas_.write_to_others(turn, op);
     if (!kept) replicas_.replace_own_copy(turn, op, kept.error());
     conclude(turn, op);
+}
+
+bool WritePhase::repeat(const port::Turn& turn, Operation& op) {
+    // A read that writes its result back has the entry as its value.
+    const Bytes entry = op.writes() ? std::move(op.entry) : Bytes(op.value);
+    if (!entry.empty()) begin(turn, op, entry, op.writing.built_on);
+    return !entry.empty();
 }
 
 void WritePhase::confirm(const port::Turn& turn, Operation& op, Sequence sequence) {
@@ -30,9 +36,7 @@ void WritePhase::confirm(const port::Turn& turn, Operation& op, Sequence sequenc
 
 void WritePhase::hear(const port::Turn& turn, NodeId from, const wire::WriteResponse& answer) {
     Operation* op = ops_.find(ops_.id_of(answer.ref));
-    if (op == nullptr || !op->is_writing()) return;
-    // A new node at the address of a lost replica may respond, but its epoch is no reason to start over.
-    if (std::ranges::none_of(op->asks, [from](const ReplicaRequest& ask) { return ask.target.node == from; })) return;
+    if (op == nullptr || !op->is_writing() || !op->has_asked(from)) return;
     ops_.note_response_time(turn, *op, from, answer.waited);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
     LocalWriteResult written{answer.fault.none(), {}, answer.synced};
@@ -70,7 +74,7 @@ void WritePhase::conclude(const port::Turn& turn, Operation& op) {
         for (const ReplicaRequest& ask : op.asks) acknowledged += ask.state == ReplicaRequest::State::yes ? 1 : 0;
         kit::invariant(acknowledged == op.quorum.achieved().answered,
                        "a write quorum counts exactly the replicas that acknowledged the write");
-        op.is_touching() ? touch_.reply(turn, op, true) : replies_.send_written(turn, op);
+        replies_.send_written(turn, op);
         lifecycle_.answered(turn, op.id);
     } else if (op.quorum.impossible({})) {
         lifecycle_.refuse(turn, op.id, too_few(op, "accepted the write"));

@@ -1,23 +1,27 @@
 // Writes an entry to the replicas, and answers the client as soon as the quorum has succeeded or cannot succeed.
 #pragma once
 
-#include "request/touch/touch.h"
+#include "request/coordinator/forward/forwarder.h"
+#include "request/coordinator/reply/replies.h"
+#include "request/coordinator/write/quorum_write.h"
 
 namespace ashlar::request {
 
 class WritePhase {
 public:
-    WritePhase(const AdmissionContext& context, Operations& ops, RequestLifecycle& lifecycle, QuorumWrite& replicas,
-               Forwarder& forwarder, Replies& replies, Touch& touch)
+    WritePhase(const CoordinatorContext& context, Operations& ops, RequestLifecycle& lifecycle, QuorumWrite& replicas,
+               Forwarder& forwarder, Replies& replies)
         : context_(context),
           ops_(ops),
           lifecycle_(lifecycle),
           replicas_(replicas),
           forwarder_(forwarder),
-          replies_(replies),
-          touch_(touch) {}
+          replies_(replies) {}
 
-    void begin(const port::Turn& turn, Operation& op, View entry);
+    /// If `entry` was built on this node's stored one, `built_on` is the engine's sequence number at that lookup.
+    void begin(const port::Turn& turn, Operation& op, View entry, Sequence built_on = 0);
+    /// Begins again on the current ring. Returns false if the operation has kept no copy of its entry.
+    bool repeat(const port::Turn& turn, Operation& op);
     /// Like begin(), when this node is the only replica and has already applied the write as engine `sequence`.
     void confirm(const port::Turn& turn, Operation& op, Sequence sequence);
     void hear(const port::Turn& turn, NodeId from, const wire::WriteResponse& answer);
@@ -33,13 +37,12 @@ public:
 private:
     void conclude(const port::Turn& turn, Operation& op);
 
-    const AdmissionContext& context_;
+    const CoordinatorContext& context_;
     Operations& ops_;
     RequestLifecycle& lifecycle_;
     QuorumWrite& replicas_;
     Forwarder& forwarder_;
     Replies& replies_;
-    Touch& touch_;
 };
 
 }  // namespace ashlar::request

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kit/text.h"
+#include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
 #include "request/versions/client_context.h"
 
@@ -61,7 +62,7 @@ Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::Served
 void ScanCoordinator::advance_page(const port::Turn& turn, Operation& op) {
     ScanPlan& plan = plan_of(op);
     if (!plan.room.given() && !reserve_memory(turn, op)) return;
-    if (auto renewed = ops_.renew_needs(op); !renewed) return lifecycle_.refuse(turn, op.id, renewed.error());
+    if (auto renewed = renew_needs(context_, op); !renewed) return lifecycle_.refuse(turn, op.id, renewed.error());
     op.enter(Stage::filling_page);
     plan.add_finished_segments();
     if (!plan.ended(turn.now.steady)) {

@@ -23,7 +23,7 @@ namespace ashlar::request {
 
 class ScanCoordinator {
 public:
-    ScanCoordinator(const AdmissionContext& context, StorageEngine& engine, port::Works& works, RangeReader& reader,
+    ScanCoordinator(const CoordinatorContext& context, StorageEngine& engine, port::Works& works, RangeReader& reader,
                     Operations& ops, RequestLifecycle& lifecycle)
         : context_(context),
           engine_(engine),
@@ -109,7 +109,7 @@ private:
     bool is_short(const SegmentState& state);
     void join_parts(const port::Turn& turn, Operation& op);
 
-    const AdmissionContext& context_;
+    const CoordinatorContext& context_;
     StorageEngine& engine_;
     port::Works& works_;
     RangeReader& reader_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
 #include "request/scan/coordinator/scan_coordinator.h"
 #include "request/scan/range_read.h"
@@ -11,8 +12,7 @@ namespace {
 
 /// Whether a replica that was asked for entries, and not just for their hash, has yet to respond.
 bool awaits_entries(const Operation& op) {
-    return std::ranges::any_of(
-        op.asks, [](const ReplicaRequest& ask) { return ask.state == ReplicaRequest::State::waiting && !ask.digest; });
+    return std::ranges::any_of(op.asks, [](const ReplicaRequest& ask) { return ask.is_waiting() && !ask.digest; });
 }
 
 }  // namespace
@@ -36,7 +36,7 @@ void ScanCoordinator::read_segment(const port::Turn& turn, Operation& op) {
     auto needs = table->placement->needs(op.read_level, from.token);
     if (!needs) return lifecycle_.refuse(turn, op.id, needs.error());
     op.read_needs = std::move(*needs);
-    ops_.choose_readers(op, *table, tokens, from.token);
+    choose_readers(context_, op, *table, tokens, from.token);
     advance_segment(turn, op, {});
 }
 
@@ -45,7 +45,7 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, Operation& op, con
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     for (compare_digests(turn, op); !op.quorum.enough(); compare_digests(turn, op)) {
-        auto target = Operations::next_candidate(op, *table);
+        auto target = next_candidate(op, *table);
         if (!target) break;
         (void)ask_replica(turn, op, *target, !segment_of(op).parts.empty() || awaits_entries(op));
     }
@@ -53,14 +53,14 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, Operation& op, con
     // reads just one segment at a time.
     ops_.at(segment_of(op).page).quorum = op.quorum;
     if (op.quorum.enough()) return join_parts(turn, op);
-    if (ops_.await_others(turn, op) || !op.quorum.impossible(ops_.candidate_datacentres(op))) return;
-    if (ops_.count_returned(op)) return advance_segment(turn, op, last);
+    if (ops_.await_others(turn, op) || !op.quorum.impossible(candidate_datacentres(op, *table))) return;
+    if (count_returned(context_, op)) return advance_segment(turn, op, last);
     lifecycle_.refuse(turn, op.id,
                       last.detail.empty() ? too_few(op, "have complete data for the scanned range") : last);
 }
 
 void ScanCoordinator::go_on_with_returned(const port::Turn& turn, Operation& op) {
-    if (!segment_of(op).joining && context_.catalogue.find(op.table) != nullptr && ops_.count_returned(op))
+    if (!segment_of(op).joining && context_.catalogue.find(op.table) != nullptr && count_returned(context_, op))
         advance_segment(turn, op, {});
 }
 
@@ -83,7 +83,7 @@ bool ScanCoordinator::ask_replica(const port::Turn& turn, Operation& op, const t
     if (target.node == context_.catalogue.self()) return read_here(turn, op);
     op.asks.back().digest = can_compare && plan_of(segment_of(op)).filter.keys.is_list;
     if (send_request(turn, op, op.asks.back())) return true;
-    ops_.count_read(op, op.asks.back(), ReplicaRequest::State::no);
+    count_read(op, context_.catalogue.at(op.table), op.asks.back(), ReplicaRequest::State::no);
     return false;
 }
 
@@ -146,9 +146,9 @@ bool ScanCoordinator::read_here(const port::Turn& turn, Operation& op) {
 void ScanCoordinator::count_answer(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
     using State = ReplicaRequest::State;
     const bool complete = answer.ok && answer.complete;
-    ask.returned = complete && ask.target.owner() && answer.returned && !op.reading.counts_returned;
+    ask.returned = complete && ask.target.owner() && answer.returned && !op.returned_wait.is_over;
     const bool counts = ask.target.owner() && !ask.returned;
-    ops_.count_read(op, ask, !complete ? State::no : counts ? State::yes : State::lacks);
+    count_read(op, context_.catalogue.at(op.table), ask, !complete ? State::no : counts ? State::yes : State::lacks);
 }
 
 void ScanCoordinator::count_part(Operation& op, ReplicaRequest& ask, RangePart part, const LocalReadResult& answer) {
@@ -176,7 +176,8 @@ void ScanCoordinator::compare_digests(const port::Turn& turn, Operation& op) {
             continue;
         }
         *ask = ReplicaRequest{ask->target, turn.now.steady};
-        if (!send_request(turn, op, *ask)) ops_.count_read(op, *ask, ReplicaRequest::State::no);
+        if (!send_request(turn, op, *ask))
+            count_read(op, context_.catalogue.at(op.table), *ask, ReplicaRequest::State::no);
     }
 }
 
