@@ -41,8 +41,9 @@ wire::ForwardRequest to_message(const Operation& op) {
     ask.sync = op.sync;
     ask.request = op.request;
     ask.drawn = op.retry.has_generated_id;
-    // A retry that this node has recognised but cannot store must be judged again, as the receiver may not know it.
-    ask.may_repeat = op.retry.awaits_verdict() || op.retry.seen_by_replica;
+    // This node's verdict does not travel, because the receiver holds another entry and judges for itself. A write that
+    // a replica has seen is a retry, whatever its client says.
+    ask.may_repeat = op.retry.attempt == Attempt::repeated || op.retry.seen_by_replica;
     ask.may_be_handled = op.retry.seen_by_receiver;
     ask.read = op.read_level;
     ask.write = op.write_level;

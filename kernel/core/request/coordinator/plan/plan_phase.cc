@@ -166,18 +166,7 @@ void PlanPhase::plan_with_entry(const port::Turn& turn, Operation& op, tables::S
 /// Judges a write that has a request ID, and carries out the verdict. Returns false if the caller is to go on with it.
 bool PlanPhase::follow_verdict(const port::Turn& turn, Operation& op, tables::ServedTable& table, Evidence evidence,
                                const FoundEntry& found) {
-    const RetryVerdict verdict = retries_.judge(turn, op, table, evidence, found);
-    // A version is drafted first, which keeps the simulator's traces comparable.
-    if (evidence == Evidence::own_entry && op.retry.attempt != Attempt::finishing &&
-        (verdict == RetryVerdict::needs_read || verdict == RetryVerdict::unknown)) {
-        if (const auto dot = versions_.take_dot(op, table)) {
-            const Outcome outcome = op.outcome;
-            Bytes draft;
-            (void)versions_.make(turn, op, table, &found, *dot, draft);
-            op.outcome = outcome;
-        }
-    }
-    switch (verdict) {
+    switch (retries_.judge(turn, op, table, evidence, found)) {
         case RetryVerdict::is_new:
         case RetryVerdict::needs_lookup:
             return false;
