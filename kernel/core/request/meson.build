@@ -11,7 +11,7 @@ kernel_sources += files(
   'slow/client_names.cc', 'slow/late_responses.cc', 'slow/slow_requests.cc',
   'scan/key_window.cc', 'scan/merged_cursor.cc', 'scan/page_token.cc', 'scan/range_read.cc', 'scan/scan_plan.cc',
   'scan/scan_work.cc', 'scan/scanned_entries.cc',
-  'versions/client_context.cc', 'versions/common_protocol.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
+  'versions/client_context.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
   'admin/table_rename.cc', 'scan/range_reader.cc', 'coordinator/read/degraded_read.cc',
   'coordinator/operation/replica_choice.cc', 'coordinator/operation/silence.cc', 'coordinator/operation/wait_notes.cc',
   'coordinator/plan/plan_phase.cc', 'coordinator/rules/judge_retry.cc', 'coordinator/rules/plan_write.cc',

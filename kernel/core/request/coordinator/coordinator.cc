@@ -22,14 +22,6 @@ bool knows_of_later_epoch(const member::Members& members, const Ring& ring) {
     });
 }
 
-Error increments_not_spoken(std::uint8_t common_protocol) {
-    if (common_protocol == 0)
-        return fail(Code::unavailable,
-                    "this node has not yet heard from every member, so it cannot tell whether they all support "
-                    "increments; try again in a moment");
-    return fail(Code::unsupported, "increments require Ashlar 0.9.0 or later on every node; finish the upgrade first");
-}
-
 Error no_module_for(const char* feature) {
     return fail(Code::unsupported, std::string("this node has no module for ") + feature);
 }
@@ -51,12 +43,11 @@ Coordinator::Coordinator(CoordinatorContext context, StorageEngine& engine, port
       requests_(meter.status_only("request_orders")),
       replica_(engine, works, syncs, hints, context_.limits, *this),
       ops_(context_, syncs, meter, run_id),
-      common_protocol_(changes, context_.members),
       quorum_write_(context_, ops_, replica_, syncs, hints, meter),
       forwarder_(context_, ops_, *this, meter, run_id),
       replies_(context_, ops_, forwarder_, meter),
       writes_(context_, ops_, *this, quorum_write_, forwarder_, replies_),
-      touch_(context_, common_protocol_, ops_, *this, writes_, replies_, meter),
+      touch_(context_, ops_, *this, writes_, replies_, meter),
       plans_(context_, *this, engine, replica_, RecordKeeping(changes, context_.members, context_.limits),
              {forwarder_, writes_, replies_}, meter),
       reads_(context_, ops_, *this, replica_, meter),
@@ -107,8 +98,6 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     }
     if (table->is_serial() && request.table == kit::mirror_records_table && record_writes_ != nullptr)
         if (record_writes_->defers(turn, request)) return;
-    if (request.call == port::Call::increment && common_protocol_.get() < wire::protocol_of_increments)
-        return replies_.refuse(turn, request.ticket, increments_not_spoken(common_protocol_.get()));
     bool batch = request.call == port::Call::multi_get || request.call == port::Call::multi_put;
     const port::Table& settings = *table->table;
     if (const std::size_t slots = batch ? request.items.size() : 1; !ops_.has_room(settings.id, slots))

@@ -113,7 +113,6 @@ private:
     MirrorRecordWrites* record_writes_ = nullptr;
     LocalReplica replica_;
     Operations ops_;
-    CommonProtocol common_protocol_;
     QuorumWrite quorum_write_;
     Forwarder forwarder_;
     Replies replies_;

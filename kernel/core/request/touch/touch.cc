@@ -9,9 +9,6 @@
 namespace ashlar::request {
 namespace {
 
-/// TTL-extending gets need this protocol on all nodes, since older nodes prefer an expired copy to an extended one.
-constexpr std::uint8_t protocol_of_touches = 11;
-
 bool expires_before(const Reading& reading, WallTime until) {
     const auto values = std::span(reading.versions).first(reading.values);
     return std::ranges::any_of(values, [until](const Version& v) { return v.expires.us != 0 && v.expires < until; });
@@ -19,18 +16,16 @@ bool expires_before(const Reading& reading, WallTime until) {
 
 }  // namespace
 
-Touch::Touch(const CoordinatorContext& context, CommonProtocol& protocol, Operations& ops, RequestLifecycle& lifecycle,
-             WritePhase& writes, Replies& replies, Meter& meter)
+Touch::Touch(const CoordinatorContext& context, Operations& ops, RequestLifecycle& lifecycle, WritePhase& writes,
+             Replies& replies, Meter& meter)
     : context_(context),
-      protocol_(protocol),
       ops_(ops),
       lifecycle_(lifecycle),
       writes_(writes),
       replies_(replies),
       touches_(meter.metric("ashlar_touches_total", "Gets that extended a value's TTL.")),
       missed_(meter.metric("ashlar_touches_missed_total",
-                           "Gets that failed to extend a TTL because of too few replicas, a read-only table or a "
-                           "node older than 0.8.0.")) {}
+                           "Gets that failed to extend a TTL because of too few replicas or a read-only table.")) {}
 
 bool Touch::begin(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own) {
     if (found.reading == nullptr) return false;
@@ -61,7 +56,7 @@ bool Touch::prepare_touch(const port::Turn& turn, Operation& op, const FoundEntr
     if (!is_due && !is_unsure) return false;
     auto needs = table.placement->write_needs(table.table->write, op.token);
     const bool is_frozen = table.table->read_only || table.table->mirror_target;
-    if (!needs || is_frozen || protocol_.get() < protocol_of_touches) {
+    if (!needs || is_frozen) {
         if (is_due) missed_.add();
         return false;
     }

@@ -10,14 +10,13 @@
 #pragma once
 
 #include "request/coordinator/write/write_phase.h"
-#include "request/versions/common_protocol.h"
 
 namespace ashlar::request {
 
 class Touch final : private ReplyTarget {
 public:
-    Touch(const CoordinatorContext& context, CommonProtocol& protocol, Operations& ops, RequestLifecycle& lifecycle,
-          WritePhase& writes, Replies& replies, Meter& meter);
+    Touch(const CoordinatorContext& context, Operations& ops, RequestLifecycle& lifecycle, WritePhase& writes,
+          Replies& replies, Meter& meter);
 
     /// Whether this is a read that may go on to write.
     static bool is_wanted(const Operation& op) { return op.touch.us != 0 || op.read_options.writes_back; }
@@ -33,7 +32,6 @@ private:
     void answer(const port::Turn& turn, Operation& op, bool is_stored);
 
     const CoordinatorContext& context_;
-    CommonProtocol& protocol_;
     Operations& ops_;
     RequestLifecycle& lifecycle_;
     WritePhase& writes_;
