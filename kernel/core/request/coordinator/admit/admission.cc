@@ -167,15 +167,11 @@ port::Objection admit_times(const CoordinatorContext& gate, WallTime now, const 
     return fail(Code::invalid_request, "the TTL must be between 0 (never expires) and 1,000 years");
 }
 
-/// Returns what is known about earlier attempts when the write arrives from its client.
-RetryState retry_state_of(const CoordinatorContext& gate, const Now& now, const port::Request& request,
-                          const KeyRequest& write) {
-    if (!write.request.given()) return {};
-    if (!request.repeated && !(request.omits_repeated && kit::creation_time(write.request, now.wall))) return {};
-    RetryState state = RetryState::of(Attempt::repeated);
-    state.seen_by_receiver =
-        write.is_operation && gate.requests.may_have_handled(name_of(write), creation_of_request(write, now));
-    return state;
+/// A client that is not known to mark its retries may have sent any write before whose request ID has a time.
+Attempt attempt_of(const port::Request& request, WallTime now) {
+    if (!request.request.given()) return Attempt::first;
+    const bool is_repeated = request.repeated || (request.omits_repeated && kit::creation_time(request.request, now));
+    return is_repeated ? Attempt::repeated : Attempt::first;
 }
 
 /// Validates the arguments that only a write has, and copies them into `op`.
@@ -206,7 +202,9 @@ port::Objection admit_write(const CoordinatorContext& gate, const port::Turn& tu
     op.stamp = given->stamp;
     if (!given->causal.empty()) op.context = ContextSource::client;
 
-    op.retry = retry_state_of(gate, turn.now, request, op);
+    op.retry = RetryState::of(attempt_of(request, turn.now.wall));
+    if (op.is_operation && op.retry.attempt == Attempt::repeated)
+        op.retry.seen_by_receiver = gate.requests.may_have_handled(name_of(op), creation_of_request(op, turn.now));
     if (table.is_serial()) {
         op.serial = {request.repeated, request.increment, request.copied_until};
         op.serial.increment.adds_ttl = request.increment.adds_ttl && item.has_ttl && item.ttl.us != 0;

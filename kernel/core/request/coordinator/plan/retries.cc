@@ -24,7 +24,8 @@ RetryVerdict Retries::judge(const port::Turn& turn, Operation& op, const tables:
     facts.found = found;
     if (evidence == Evidence::memory) {
         facts.remembered = remembered(op);
-    } else if (op.retry.awaits_verdict()) {
+    } else if (op.retry.awaits_verdict() || (evidence == Evidence::quorum_read && !op.asks.empty())) {
+        // A first attempt asks the memory again, because its retry may have arrived while the other replicas were read.
         facts.is_merged = evidence == Evidence::own_entry && is_merged(turn, op, table, found.bytes);
         facts.may_have_seen = context_.requests.may_have_seen(name_of(op), creation_of_request(op, turn.now));
         facts.now = turn.now.wall;

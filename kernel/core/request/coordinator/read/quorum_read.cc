@@ -133,7 +133,7 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
     // Once an entry has been received, a hash is enough to tell whether another replica holds the same.
     op.asks.back().digest = op.reading.gathered_hash != 0;
     wire::ReadRequest ask{ops_.ref_of(op.id), op.term, key, op.asks.back().digest, op.deadline - turn.now.steady};
-    if (op.retry.awaits_verdict()) {
+    if (op.has_client_id()) {
         ask.checks_retry = true;
         ask.request = op.request;
         ask.request_age = age_of_request(op, turn.now.wall);

@@ -51,15 +51,21 @@ bool replaces_unseen(const RetryFacts& facts) {
     return !facts.found.has_value() || facts.found.reading->versions.front().value_kind != "counter";
 }
 
+/// Whether it makes no difference how often the write is applied.
+bool is_harmless(const RetryFacts& facts) {
+    const KeyRequest& write = facts.write;
+    // A restored value keeps its place among the other writes, because it has its original timestamp.
+    if (write.is_restore() && (facts.rules.is_last_write_wins || !write.replaces_found())) return true;
+    return !meets_condition(write, facts.found);
+}
+
 /// Whether applying the write now could undo one that followed its first attempt. A first attempt that took effect has
 /// left its own version or a later one, until the key's tombstones are purged. Without such a version, the write is as
 /// good as new.
 bool could_undo_later_write(const RetryFacts& facts) {
     const KeyRequest& write = facts.write;
     const Reading* reading = facts.found.reading;
-    if (!meets_condition(write, facts.found)) return false;
-    // A restored value keeps its place among the other writes, because it has its original timestamp.
-    if (write.is_restore() && (facts.rules.is_last_write_wins || !write.replaces_found())) return false;
+    if (is_harmless(facts)) return false;
     const WallTime created = kit::creation_time(write.request, facts.now).value_or(WallTime{0});
     const WallTime since{created.us - request_clock_tolerance.us};
     if (reading == nullptr) return !write.is_remove() && since <= facts.purged_until;
@@ -105,7 +111,10 @@ RetryVerdict judge_retry(const RetryFacts& facts) {
                    "a retry that needs a quorum read is not judged by one replica's entry");
     if (const auto verdict = recognise(facts)) return *verdict;
     if (state.attempt == Attempt::finishing) return facts.evidence == Evidence::memory ? needs_lookup : unknown;
-    return state.awaits_verdict() ? judge_unrecognised(facts) : is_new;
+    if (state.awaits_verdict()) return judge_unrecognised(facts);
+    const bool is_overtaken = state.attempt == Attempt::first && facts.evidence == Evidence::quorum_read &&
+                              (state.seen_by_replica || facts.may_have_seen);
+    return is_overtaken && !is_harmless(facts) ? unknown : is_new;
 }
 
 port::Rejection rejection_of_retry(const KeyRequest& write, WallTime now) {
@@ -114,6 +123,10 @@ port::Rejection rejection_of_retry(const KeyRequest& write, WallTime now) {
     kit::invariant(write.retry.verdict == RetryVerdict::unknown, "a retry is refused only by its verdict");
     if (write.retry.attempt == Attempt::finishing)
         return fail(Code::unavailable, "this node has not received the write");
+    if (write.retry.attempt == Attempt::first)
+        return port::reject(Code::invalid_request, wire::Reason::outcome_unknown,
+                            "a replica has already stored a write with this request_id, and applying it again could "
+                            "undo a later write. Read the key, and use a new ID if the write is still needed");
     const std::string created =
         kit::creation_time(write.request, now)
             ? kit::text("was created ", age_of_request(write, now).us / 1000, " ms ago by this node's clock")
@@ -131,6 +144,7 @@ const Version* version_of(const KeyRequest& write, const Reading* reading) {
 }
 
 Duration age_of_request(const KeyRequest& write, WallTime now) {
+    if (write.retry.attempt == Attempt::first) return Duration{0};
     const WallTime created = kit::creation_time(write.request, now).value_or(WallTime{0});
     return Duration{std::max<std::int64_t>(now.us - created.us, 0)};
 }

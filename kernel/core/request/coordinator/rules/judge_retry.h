@@ -5,6 +5,9 @@
 // remember all requests since its ID was created, or if it could not undo a later write. Otherwise its outcome is
 // unknown.
 //
+// A first attempt can be delayed until its retry has succeeded. It is not applied if a replica remembers its ID. It
+// gets no other check, because that would rely on the client's clock and refuse good writes.
+//
 // The table under "Retried writes" in docs/consistency.md is the specification, and decision 152 has the reasons.
 #pragma once
 
@@ -33,7 +36,7 @@ struct RetryFacts {
     FoundEntry found = {};
     /// The resolver has already merged this CRDT operation into the entry.
     bool is_merged = false;
-    /// This node has stored an attempt with this ID, or its memory does not reach back to the creation of the ID.
+    /// This node has stored an attempt with this ID, or its memory does not reach back far enough (age_of_request).
     bool may_have_seen = false;
     WallTime now{0};
     /// A write from before this time may have been removed and purged, and would then have left no trace.
@@ -50,9 +53,11 @@ port::Rejection rejection_of_retry(const KeyRequest& write, WallTime now);
 /// Returns the version in `reading` that an attempt of this write has created, or nullptr.
 const Version* version_of(const KeyRequest& write, const Reading* reading);
 
-/// Returns the time since the write's request ID was created. An ID without a time counts as older than everything.
+/// Returns how far back a node's memory must reach to rule out an earlier attempt. That is the age of the request ID,
+/// or forever if the ID has no time. It is zero for a first attempt, to which a node objects only if it remembers the
+/// ID.
 Duration age_of_request(const KeyRequest& write, WallTime now);
-/// Returns the moment of that creation on the steady clock.
+/// Returns the beginning of that span on the steady clock.
 Instant creation_of_request(const KeyRequest& write, const Now& now);
 
 }  // namespace ashlar::request
