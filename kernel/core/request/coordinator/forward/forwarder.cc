@@ -63,11 +63,14 @@ bool may_be_done_elsewhere(Code code) {
     }
 }
 
-/// Whether a no_space error is due to the table's quota. Unlike with a full disk, another node would fail too.
-bool is_over_quota(tables::Catalogue& catalogue, const Operation& op, Code code) {
-    if (code != Code::no_space || op.is_remove()) return false;
+/// Whether another node may be able to coordinate a write that one node has declined.
+bool concerns_only_sender(tables::Catalogue& catalogue, const Operation& op, const wire::Fault& fault) {
+    const auto code = static_cast<Code>(fault.code);
+    if (code != Code::no_space) return may_be_done_elsewhere(code) || tables::EpochFence::held(fault);
+    // A quota applies to every node, unlike a full disk. A node of 0.15.0 gives no reason, so the table is checked too.
     const tables::ServedTable* table = catalogue.find(op.table);
-    return table != nullptr && catalogue.usage().is_full(*table->table);
+    const bool is_over_quota = !op.is_remove() && table != nullptr && catalogue.usage().is_full(*table->table);
+    return fault.reason != wire::Reason::quota_exceeded && !is_over_quota;
 }
 
 }  // namespace
@@ -268,11 +271,11 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
         }
         if (answer.landed != wire::Landed::maybe) {
             unchoose(*op);
-            if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
-            const auto code = static_cast<Code>(answer.fault.code);
-            const bool elsewhere = may_be_done_elsewhere(code) && answer.fault.reason != wire::Reason::quota_exceeded &&
-                                   !is_over_quota(context_.catalogue, *op, code);
-            if (elsewhere && try_others(turn, *op)) return ops_.park(id);
+            if (ops_.pauses_for(turn, *op, answer.fault)) return;
+            if (concerns_only_sender(context_.catalogue, *op, answer.fault)) {
+                if (try_others(turn, *op)) return ops_.park(id);
+                if (ops_.pauses_after_all(turn, *op)) return;
+            }
         }
     }
     op->quorum.report(achieved_of(answer));

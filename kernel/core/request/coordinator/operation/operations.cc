@@ -12,6 +12,8 @@ namespace {
 /// The pause before a retry after a replica reported another epoch. It doubles with each retry, up to the maximum.
 constexpr Duration epoch_pause_least = milliseconds(20);
 constexpr Duration epoch_pause_most = milliseconds(320);
+/// After a pause of this length, which makes 300 ms in all, the operation tries to go on without that replica.
+constexpr Duration epoch_pause_patient = milliseconds(160);
 
 }  // namespace
 
@@ -161,6 +163,14 @@ bool Operations::wait_for_epoch(const port::Turn& turn, Operation& op) {
     }
     park(op.id);
     return true;
+}
+
+bool Operations::pauses_for(const port::Turn& turn, Operation& op, const wire::Fault& fault) {
+    if (!tables::EpochFence::held(fault)) return false;
+    if (op.epoch_wait.pause < epoch_pause_patient || op.epoch_wait.until != port::never)
+        return wait_for_epoch(turn, op);
+    op.epoch_wait.has_passed_by = true;
+    return false;
 }
 
 bool Operations::may_speculate(const Operation& op) {

@@ -11,6 +11,7 @@ void begin_round(const CoordinatorContext& context, Operation& op, const std::sh
     op.term = context.catalogue.term(tokens);
     op.quorum.init(needs, walk.owners, table.placement->ring().epoch, !op.strict);
     op.asks.clear();
+    op.epoch_wait.has_passed_by = false;
 }
 
 Result<void> renew_needs(const CoordinatorContext& context, Operation& op) {

@@ -51,6 +51,7 @@ struct RoundFields {
     struct {
         Instant until = port::never;  ///< When the current stage starts over.
         Duration pause{0};            ///< The length of the last pause.
+        bool has_passed_by = false;   ///< This round counts a node with another epoch as failed.
     } epoch_wait;
     Instant send_at = port::never;  ///< When the unsent requests of a write are tried again.
 };

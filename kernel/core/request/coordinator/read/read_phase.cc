@@ -30,8 +30,8 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
 
 void ReadPhase::advance(const port::Turn& turn, Operation& op) {
     auto entry = replicas_.advance(turn, op);
-    if (!entry) return lifecycle_.refuse(turn, op.id, entry.error());
-    if (*entry) complete(turn, op, **entry, false);
+    if (!entry && !ops_.pauses_after_all(turn, op)) return lifecycle_.refuse(turn, op.id, entry.error());
+    if (entry && *entry) complete(turn, op, **entry, false);
 }
 
 void ReadPhase::hear(const port::Turn& turn, NodeId from, const wire::ReadResponse& answer) {
@@ -39,7 +39,7 @@ void ReadPhase::hear(const port::Turn& turn, NodeId from, const wire::ReadRespon
     Operation* op = ops_.find(id);
     if (op == nullptr || op->stage() != Stage::reading || !op->has_asked(from)) return;
     ops_.note_response_time(turn, *op, from, answer.waited);
-    if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
+    if (ops_.pauses_for(turn, *op, answer.fault)) return;
     if (answer.may_have_seen) op->retry.seen_by_replica = true;
     LocalReadResult read{answer.fault.none(), {}, answer.entry, answer.complete, answer.digest, answer.returned};
     if (!read.ok) read.error = ops_.with_node_name(from, answer.fault.error());

@@ -38,7 +38,7 @@ void WritePhase::hear(const port::Turn& turn, NodeId from, const wire::WriteResp
     Operation* op = ops_.find(ops_.id_of(answer.ref));
     if (op == nullptr || !op->is_writing() || !op->has_asked(from)) return;
     ops_.note_response_time(turn, *op, from, answer.waited);
-    if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
+    if (ops_.pauses_for(turn, *op, answer.fault)) return;
     LocalWriteResult written{answer.fault.none(), {}, answer.synced};
     if (!written.ok) written.error = ops_.with_node_name(from, answer.fault.error());
     count_response(turn, *op, from, written);
@@ -76,7 +76,7 @@ void WritePhase::conclude(const port::Turn& turn, Operation& op) {
                        "a write quorum counts exactly the replicas that acknowledged the write");
         replies_.send_written(turn, op);
         lifecycle_.answered(turn, op.id);
-    } else if (op.quorum.impossible({})) {
+    } else if (op.quorum.impossible({}) && !ops_.pauses_after_all(turn, op)) {
         lifecycle_.refuse(turn, op.id, too_few(op, "accepted the write"));
     }
 }
