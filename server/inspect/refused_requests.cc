@@ -97,7 +97,7 @@ private:
     }
 
     /// With `substitutes`, fallback nodes and replicas that are being rebuilt count too. They hold only some of the
-    /// keys, so a complete replica must still be among the nodes that are asked (coordinator/degraded_read.h).
+    /// keys, so a complete replica must still be among the nodes that are asked (read/degraded_read.h).
     bool has_read_quorum(ring::Placement& placement, const std::shared_ptr<const ring::Needs>& needs, Token token,
                          bool substitutes) {
         const Walk& walk = placement.walk(token);

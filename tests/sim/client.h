@@ -82,6 +82,7 @@ private:
         std::vector<WriteNumber> sees;
         WriteNumber follows = 0;
         WallTime context_read_at{0};
+        Epoch epoch = {};  ///< The epoch of the first machine when the write began.
         std::uint32_t tries = 0;
         bool doubtful = false;  ///< an earlier try may have landed
         bool reckless = false;  ///< of a batch: the next try is not safe
@@ -154,6 +155,7 @@ private:
     void succeed(const Effort& effort, const OwnedAnswer::One& answer);
     void end(const Effort& effort, Outcome outcome);
     bool is_protected(const Effort& effort) const;
+    bool is_remembered(const Effort& effort) const;
     void resend_late(const Effort& effort);
 
     Town& town_;

@@ -107,6 +107,7 @@ void Client::set_out(const std::shared_ptr<Effort>& effort) {
     if (random_.below(1'000'000) < town_.swarm.with_request_id) order.request = draw_request();
     pick_level(effort->spot, order);
     effort->number = begin(*effort);
+    if (const Machine& first = *town_.machines.front(); first.up()) effort->epoch = first.agreed().epoch();
     attempt(effort);
 }
 
@@ -186,14 +187,26 @@ bool Client::is_protected(const Effort& effort) const {
            (storm == nullptr || (storm->older == 0 && !storm->wrong_clocks));
 }
 
-/// Acts like a proxy that has lost the response. The model is not told, so it reports any effect as a lost or a
-/// returned value.
+/// Whether the nodes that stored this write still remember it, and are still the replicas of its key.
+bool Client::is_remembered(const Effort& effort) const {
+    const Instant invoked = town_.model.write(effort.number).invoked;
+    return std::ranges::all_of(town_.machines, [&](const Machine* machine) {
+        return machine->sound_since() <= invoked && machine->agreed().epoch() == effort.epoch;
+    });
+}
+
+/// Acts like a proxy that has lost the response, or like a network that delivers the first attempt after its retry. The
+/// model is not told, so it reports any effect as a lost or a returned value.
 void Client::resend_late(const Effort& effort) {
     if (town_.closed || !is_protected(effort)) return;
-    town_.trace.note(town_.agenda.now(), "write ", effort.number, " is resent");
     OwnedOrder order = effort.order;
-    order.repeated = true;
-    send(effort.spot, std::move(order), [](const OwnedAnswer&) {});
+    order.repeated = !is_remembered(effort) || random_.one_in(2);
+    town_.trace.note(town_.agenda.now(), "write ", effort.number, order.repeated ? " is resent" : " arrives late");
+    if (order.repeated) return send(effort.spot, std::move(order), [](const OwnedAnswer&) {});
+    // The attempt must end before a replica can restart and forget the write.
+    order.timeout = milliseconds(100);
+    Machine& machine = pick_machine(effort.spot, order);
+    send_to(machine, effort.spot, std::move(order), [](const OwnedAnswer&) {});
 }
 
 void Client::end(const Effort& effort, Outcome outcome) {

@@ -82,6 +82,21 @@ TEST(NodeEpochs, AForwardedWriteWaitsUntilTheNodesAgreeOnTheEpoch) {
     EXPECT_EQ(put.item.achieved.epoch.value, 2u);
 }
 
+TEST(NodeEpochs, ARequestGoesOnWithoutAReplicaThatStaysInAnotherEpoch) {
+    TestCluster cluster(5);
+    make_table_unheard(cluster, "extra");
+    // Node 2 is a replica, and node 5 would forward a write to node 1 first.
+    for (const std::uint32_t node : {2u, 5u}) {
+        port::Request put = overwriting(std::to_string(node));
+        put.consistency = all;
+        const Answer written = cluster.call(node, put);
+        ASSERT_TRUE(written.ok()) << written.value();
+        EXPECT_EQ(written.item.achieved.owners, 2u);
+        EXPECT_EQ(cluster.get(node, "key", all).value(), std::to_string(node));
+    }
+    EXPECT_EQ(cluster.at(2).node->ring().epoch.value, 1u);
+}
+
 TEST(NodeEpochs, AWriteFailsAtItsDeadlineIfItsReplicasNeverLearnTheNewEpoch) {
     TestCluster cluster(3);
     make_table_unheard(cluster, "extra");

@@ -180,6 +180,22 @@ TEST_P(LateRetry, IsNotAppliedByACoordinatorThatMissedTheFirstAttempt) {
     EXPECT_EQ(value(), "later");
 }
 
+TEST_P(LateRetry, KeepsItsOwnFirstAttemptFromReplacingLaterWrites) {
+    if (nodes_ == 1) return;
+    overwrite_often();
+    port::Request put = timed(overwriting("first"));
+    cluster_.hold_back("push_hint");
+    cluster_.hold_back_comparisons();
+    cluster_.isolate(3);
+    ASSERT_TRUE(succeeds(put));
+    for (int i = 0; i < 130; ++i) ASSERT_TRUE(succeeds(timed(overwriting("later"))));
+    cluster_.isolate(3, false);
+    cluster_.run(seconds(1));
+    put.repeated = false;
+    expect_unknown_outcome(put, 3);
+    EXPECT_EQ(value(), "later");
+}
+
 class LateRetryInFiveNodes : public LateRetry {};
 INSTANTIATE_TEST_SUITE_P(Tables, LateRetryInFiveNodes, testing::Values(std::pair{5u, "dotted_version_vector"}));
 
