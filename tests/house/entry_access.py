@@ -19,7 +19,6 @@ OWNERS = {
     "kernel/core/tables/request_records.cc": r"entry_format_with_records|request_records?_\w+",
     "kernel/core/tables/hint_record.cc": r"entry_format",
 }
-NOT_YET = "kernel/core/request/coordinator/"
 DECLARATION = re.compile(r"^(?:(?:class|struct) (\w+)|inline constexpr (.*)|inline .*?(\w+)\()", re.MULTILINE)
 KIND_COMPARED = re.compile(r"\bvalue_kind\s*(?:[!=]=|\.(?:starts_with|ends_with|find|compare)\b)|[!=]=\s*[\w.>()\[\]-]*\bvalue_kind\b")
 
@@ -37,8 +36,6 @@ def violations(root: pathlib.Path) -> list[str]:
     found = []
     for path in sorted(path for top in CHECKED for path in (root / top).rglob("*") if path.suffix in (".cc", ".h")):
         name = path.relative_to(root).as_posix()
-        if name.startswith(NOT_YET):
-            continue
         owned = "|".join(pattern for owner, pattern in OWNERS.items() if name.startswith(owner))
         for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
             code = line.partition("//")[0]

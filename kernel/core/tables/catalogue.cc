@@ -44,7 +44,7 @@ void Catalogue::serve(std::vector<port::Table> tables, std::shared_ptr<const rin
         served.rules = {.is_read_only = table.read_only,
                         .accepts_blind_puts = table.blind_puts,
                         .is_last_write_wins = served.resolver.stamps_decide(),
-                        .numbers_per_key = (served.resolver.capabilities & per_key_counters) != 0};
+                        .numbers_per_key = served.resolver.counts_per_key()};
         std::vector<Replication> replications = replications_of(table, topology_->move());
         const auto same =
             std::ranges::find(alike, replications, &std::pair<std::vector<Replication>, std::size_t>::first);

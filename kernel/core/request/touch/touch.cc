@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 #include "request/coordinator/operation/request_errors.h"
 #include "request/coordinator/read/quorum_read.h"
 

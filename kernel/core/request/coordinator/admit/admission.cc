@@ -1,6 +1,5 @@
 #include "request/coordinator/admit/admission.h"
 
-#include "ashlar/plugin.h"
 #include "kit/context.h"
 #include "kit/request_id.h"
 #include "kit/text.h"
@@ -180,7 +179,7 @@ port::Objection admit_write(const CoordinatorContext& gate, const port::Turn& tu
     op.request = request.request;
     op.value.assign(item.value);
     op.overwrite = item.overwrite;
-    op.is_operation = !op.is_remove() && is_applied(table, item.value);
+    op.is_operation = !op.is_remove() && table.resolver.is_operation(item.value);
     if (item.lacks_value && !op.is_remove())
         return fail(Code::invalid_request,
                     "the request has no value: set the field `value`, using zero bytes for an empty value (some "
@@ -279,13 +278,6 @@ Result<bool> doubts_counters(const CoordinatorContext& gate, View causal) {
     return known.error();
 }
 
-/// Whether the table's resolver applies this value to the stored one, as a CRDT operation, instead of storing it.
-bool is_applied(const tables::ServedTable& table, View value) {
-    Change blind;
-    blind.value = value;
-    return table.resolver.has_operations() && table.resolver.resolver->needs_held(blind);
-}
-
 port::Rejection about_context(const Error& error) {
     return {error, error.code == Code::invalid_request ? Reason::invalid_context : Reason::general};
 }
@@ -294,7 +286,7 @@ port::Objection admit_item(const CoordinatorContext& gate, const port::Turn& tur
                            const port::Request& request, const port::Item& item, Operation& op) {
     if (auto why = admit_sizes(gate.limits, item, request.is_merged_value); why && !op.read_options.any_key_size)
         if (!is_whole_crdt(*table.table, request, item)) return why;
-    if (item.operation && !is_applied(table, item.value)) return not_an_operation(table);
+    if (item.operation && !table.resolver.is_operation(item.value)) return not_an_operation(table);
     op.call = call_of_item(request.call);
     op.ticket = request.ticket;
     op.token = ring::token_of(gate.partitioner, item.key, table.separator);

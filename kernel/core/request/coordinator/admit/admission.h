@@ -29,8 +29,6 @@ Result<void> admit_counters(const CoordinatorContext& gate, View causal, View he
 /// restarted node creates versions before its gossip has reached everyone. Fails if the claim cannot be true.
 Result<bool> doubts_counters(const CoordinatorContext& gate, View causal);
 
-bool is_applied(const tables::ServedTable& table, View value);
-
 /// Gives an error of one of the three functions above its reason.
 port::Rejection about_context(const Error& error);
 

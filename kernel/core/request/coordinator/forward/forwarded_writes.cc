@@ -113,7 +113,7 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
     // A node that only finishes a write creates no version, so it does not rely on the context.
     out.doubted = *doubted && !ask.again;
     const auto call = static_cast<port::Call>(ask.call);
-    out.is_operation = writes(call) && call != port::Call::remove && is_applied(*table, ask.value);
+    out.is_operation = writes(call) && call != port::Call::remove && table->resolver.is_operation(ask.value);
     auto write = table->placement->write_needs(ask.write, ask.key.token);
     if (!write) return write.error();
     auto read = table->placement->needs(ask.read, ask.key.token);

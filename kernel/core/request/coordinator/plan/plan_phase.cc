@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 #include "request/coordinator/operation/request_errors.h"
 #include "request/versions/client_context.h"
 
@@ -16,7 +16,7 @@ constexpr std::uint32_t unseen_puts_most = 15;
 /// Whether a put's context is exactly that of the stored entry, as it is for a typical update.
 bool has_seen_all(const Operation& op, const tables::ServedTable& table, View entry) {
     const bool plain = op.call == port::Call::put && !op.request.given() && !table.rules.is_last_write_wins;
-    return plain && !saw_nothing(op.seen) && kit::EntryWalk(kit::without_records(entry)).context() == View(op.seen);
+    return plain && !saw_nothing(op.seen) && kit::context_in(entry) == View(op.seen);
 }
 
 /// Whether the entry still contains the write that this node has applied. A damaged block, a hint delivery or a

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 #include "request/coordinator/plan/version_maker.h"
 #include "request/versions/client_context.h"
 

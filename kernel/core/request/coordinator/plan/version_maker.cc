@@ -1,9 +1,8 @@
 #include "request/coordinator/plan/version_maker.h"
 
 #include <algorithm>
-#include <charconv>
 
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 #include "kit/request_id.h"
 #include "request/coordinator/rules/judge_retry.h"
 #include "request/coordinator/rules/plan_write.h"
@@ -21,10 +20,9 @@ bool all_of_actor_seen(const FoundEntry& own, const Actor& actor, View seen) {
     if (own.reading == nullptr) return true;
     const auto is_unseen = [&](const Dot& dot) { return dot.actor == actor && !kit::context_holds(seen, dot); };
     if (std::ranges::any_of(own.reading->versions, is_unseen, &Version::dot)) return false;
-    kit::EntryWalk walk(kit::without_records(own.bytes));
-    for (kit::StoredVersion version; walk.next(version);)
-        if (is_unseen(version.dot)) return false;
-    return true;
+    bool has_unseen = false;
+    kit::for_each_version(own.bytes, [&](const Version& stored) { has_unseen = has_unseen || is_unseen(stored.dot); });
+    return !has_unseen;
 }
 
 /// Returns `actor`'s highest dot in the entry. If the resolver counts per key, that is the new version's dot.
@@ -145,14 +143,8 @@ void VersionMaker::note_sum(const port::Turn& turn, Operation& op, const tables:
     if (!op.is_operation || entry.size() > counter_bytes_max) return;
     if (!table.resolver.resolver->read(entry, turn.now.wall, reading_)) return;
     op.outcome.sum.reset();
-    for (const Version& version : reading_.versions) {
-        if (version.kind != VersionKind::value || version.value_kind != "counter") continue;
-        std::int64_t sum = 0;
-        const char* end = version.value.data() + version.value.size();
-        if (std::from_chars(version.value.data(), end, sum).ptr != end) continue;
-        op.outcome.sum = sum;
-        return;
-    }
+    for (std::uint32_t i = 0; i < reading_.values && !op.outcome.sum; ++i)
+        op.outcome.sum = table.resolver.resolver->reported_sum(reading_.versions[i]);
 }
 
 }  // namespace ashlar::request

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "kit/context.h"
-#include "kit/entry.h"
+#include "kit/entry_access.h"
 #include "kit/invariant.h"
 #include "kit/request_id.h"
 #include "kit/text.h"
@@ -48,7 +48,7 @@ WallTime latest_time_of(const Version& version) {
 /// Whether the write would replace the versions in the entry that its context does not cover.
 bool replaces_unseen(const RetryFacts& facts) {
     if (!facts.write.is_operation) return facts.write.replaces_found() || facts.rules.is_last_write_wins;
-    return !facts.found.has_value() || facts.found.reading->versions.front().value_kind != "counter";
+    return !facts.found.has_value() || !facts.resolver.only_accumulates(facts.found.reading->versions.front());
 }
 
 /// Whether it makes no difference how often the write is applied.
