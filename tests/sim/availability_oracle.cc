@@ -345,6 +345,14 @@ private:
     /// Returns the counter of the exemption that excuses this failure, or nullptr if there is none.
     std::uint64_t* exemption(const Request& request, const Item& item, const Survey& at_end, const Error& error,
                              std::int64_t unreachable) const {
+        const auto can_lead = [&](const Machine* machine) {
+            return is_reachable(*request.asked, machine, request.began) &&
+                   holds(is_rule_met, request, item, at_end, machine);
+        };
+        // A leader that responds but does not reach a majority is replaced, which takes as long as for a silent node.
+        for (const NodeId node : item.leaders)
+            if (is_reachable(*request.asked, machine_of(node), request.began) && !can_lead(machine_of(node)))
+                ++unreachable;
         if (error.code == Code::timed_out && !is_deadline_generous(request, at_end.front().is_serial, unreachable))
             return &counts_.short_deadline;
         if (!holds(has_needed_replicas, request, item, at_end, request.asked) || doubts_context(*request.asked, item))
@@ -353,13 +361,12 @@ private:
         for (const auto& [machine, when] : asked_to_wait_at_)
             if (request.began <= when && !is_reachable(*request.asked, machine, request.began))
                 return &counts_.coordinator_cut_off;
-        // An unreachable leader is no excuse, because it is replaced. One that keeps responding is waited for.
-        for (const NodeId node : item.leaders) {
-            const Machine* leader = machine_of(node);
-            if (is_reachable(*request.asked, leader, request.began) &&
-                !holds(is_rule_met, request, item, at_end, leader))
-                return &counts_.coordinator_cut_off;
-        }
+        // Only a replica can lead, so a majority is of no use if its members cannot reach each other.
+        const auto is_leader_at_hand = [&](const Placed::Node& node) {
+            return node.facts.is_complete && can_lead(node.machine);
+        };
+        if (!item.leaders.empty() && std::ranges::none_of(at_end.front().nodes, is_leader_at_hand))
+            return &counts_.needs_replicas;
         for (const NodeId node : item.coordinators) {
             const Machine* coordinator = machine_of(node);
             if (!is_reachable(*request.asked, coordinator, request.began) ||

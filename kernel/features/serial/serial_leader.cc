@@ -70,7 +70,11 @@ SerialLeader::Round& SerialLeader::round_of(const EntryKey& key) {
 }
 
 void SerialLeader::hear(const port::Turn& turn, NodeId from, const SerialRequest& request) {
-    if (auto admitted = admit(turn, from, request); !admitted) {
+    // admit() comes first, because it fetches the metadata if this node is behind.
+    const auto admitted = admit(turn, from, request);
+    if (const auto reason = reason_to_hand_over(turn, request))
+        return reject(turn, from, request.ref, Outcome::elsewhere, *reason, false);
+    if (!admitted) {
         const Code code = admitted.error().code;
         const Outcome outcome = code == Code::conflict ? Outcome::again
                                 : code == Code::closed ? Outcome::elsewhere
@@ -147,7 +151,10 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
     if (round.until <= now)
         return give_up(turn, round, fail(Code::timed_out, "timed out waiting for a majority of the replicas"));
     looks_.set(round.id.index, std::min(now + working_every, round.until));
-    if (now < round.step_began + working_most) {
+    // A leader that is cut off lets its round go on, because the network may only be slow, but no longer asks the
+    // routers to wait.
+    probe_late_voters(turn, round);
+    if (now < round.step_began + working_most && !is_cut_off(round.votes, round.majority(), now)) {
         SerialResponse word;
         word.outcome = Outcome::working;
         for (const std::vector<Asked>* list : {&round.served, &round.waiting}) {
@@ -168,6 +175,7 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
 
 void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
     if (parts_.catalogue.serial().any) parts_.silent.note(peer, turn.now.steady);
+    probes_.end(peer);
     // Collect the rounds first. Failing one round may begin the next over a new connection, and that one must not fail.
     std::vector<base::SlotId> names;
     for (const auto& [key, id] : by_key_) names.push_back(name_of(rounds_.at(id)));

@@ -6,7 +6,8 @@
 //    latest entry is known to be durable, a majority only has to confirm the ballot.
 //
 // The leader never retries. The node that the client asked does that (serial_router.h). Queues, timers and
-// responses are in serial_leader.cc, and the steps of a round in serial_round.cc.
+// responses are in serial_leader.cc, the steps of a round in serial_round.cc, and the checks of whether another replica
+// should lead in serial_handover.cc.
 //
 // The protocol follows Lamport, "Paxos Made Simple", 2001; Rystsov, "CASPaxos", 2018; and Lamport, Malkhi and Zhou,
 // "Vertical Paxos", 2009. Event loop only.
@@ -14,10 +15,12 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "base/deadlines.h"
 #include "base/fair_slots.h"
+#include "features/serial/replica_probes.h"
 #include "features/serial/serial_parts.h"
 #include "features/serial/steady_expiry.h"
 #include "features/serial/votes.h"
@@ -106,6 +109,17 @@ private:
     void reject_round(const port::Turn& turn, Round& round, const Error& error);
     void next_round(const port::Turn& turn, Round& round);
 
+    // Defined in serial_handover.cc.
+    /// Returns the reason why another replica should lead this request, or nothing if this node should try.
+    std::optional<Error> reason_to_hand_over(const port::Turn& turn, const SerialRequest& request);
+    /// Probes the replicas that the round has been waiting for.
+    void probe_late_voters(const port::Turn& turn, const Round& round);
+    void probe(const port::Turn& turn, NodeId node, const EntryKey& key);
+    /// Whether a majority seems to be up, but this node cannot reach one.
+    bool is_cut_off(const SerialVotes& votes, SerialVotes::Of of, Instant now) const;
+    /// The ref of a probe, which no round is waiting for.
+    static constexpr wire::Ref probe_ref{~std::uint64_t{0}};
+
     // Defined in serial_round.cc. Each of these functions may end the round.
     void begin_round(const port::Turn& turn, Round& round);
     void read_done(const port::Turn& turn, base::SlotId name, const request::LocalReadResult& answer) override;
@@ -141,6 +155,10 @@ private:
     /// A direct-mapped cache of mark_of() for entries that were found on all replicas, and so need not be read again.
     std::vector<std::uint64_t> found_stored_;
     SteadyExpiry steady_expiry_;
+    ReplicaProbes probes_;
+    /// The last term in which a request has shown this node to be behind, and when that first happened.
+    Epoch outdated_term_;
+    Instant outdated_since_{0};
     Bytes records_;  ///< A buffer for KeyChanges.
     std::size_t waiting_ = 0;
     base::FairSlots shares_;  ///< How many of the `waiting_` requests each table has.

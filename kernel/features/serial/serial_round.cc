@@ -156,6 +156,8 @@ void SerialLeader::ask_for_promises(const port::Turn& turn, Round& round, bool a
 }
 
 void SerialLeader::hear(const port::Turn& turn, NodeId from, const SerialVote& vote) {
+    probes_.end(from);
+    if (vote.ref.value == probe_ref.value) return;
     parts_.silent.answered(from);
     Round* round = find({static_cast<std::uint32_t>(vote.ref.value), static_cast<std::uint32_t>(vote.ref.value >> 32)});
     Voter* voter = round == nullptr ? nullptr : round->votes.find(from);

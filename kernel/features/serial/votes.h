@@ -59,10 +59,7 @@ public:
         });
     }
 
-    std::vector<Voter> voters;
-
-private:
-    static bool says_yes(const Voter& voter) { return voter.state == Voter::State::yes && voter.counts; }
+    /// Whether the voters for which `agrees` returns true are a majority.
     template <class Agrees>
     bool majority(Of of, Agrees agrees) const {
         const auto among = [&](auto belongs) {
@@ -75,6 +72,11 @@ private:
         return among([](const Voter& voter) { return (voter.sides & ring::present_side) != 0; }) &&
                among([](const Voter& voter) { return (voter.sides & ring::wanted_side) != 0; });
     }
+
+    std::vector<Voter> voters;
+
+private:
+    static bool says_yes(const Voter& voter) { return voter.state == Voter::State::yes && voter.counts; }
 };
 
 }  // namespace ashlar::serial

@@ -118,6 +118,67 @@ TEST(SerialTable, AShortTimeoutLeavesTimeToReplaceALeaderThatSeemsBusy) {
     EXPECT_EQ(cluster.at(2).take(ticket).value().value(), "ann");
 }
 
+/// Sends a request through node 4, which is not a replica.
+Answer call_within(TestCluster& cluster, Duration timeout, port::Request request) {
+    request.deadline = cluster.at(4).now.steady + timeout;
+    return cluster.call(4, request);
+}
+
+TEST(SerialTable, ALeaderThatRespondsButReachesNoMajorityIsReplaced) {
+    TestCluster cluster(serial_cast(4));
+    ASSERT_TRUE(cluster.get(4, "seat").ok());
+    cluster.silence(1, 2);
+    cluster.silence(1, 3);
+    // The first leader stores this write too. If the second applied it twice, its condition would fail.
+    const Answer created = call_within(cluster, milliseconds(1400), creating("ann"));
+    ASSERT_TRUE(created.ok()) << created.value();
+    EXPECT_TRUE(created.stored);
+    EXPECT_NE(seat_at(cluster, 1), "");
+    const port::Request get = TestNode::order_of(port::Call::get, "seat");
+    for (int second = 0; second < 8; ++second) {
+        cluster.run(seconds(1));
+        EXPECT_EQ(call_within(cluster, milliseconds(100), get).value(), "ann") << "later requests do not wait for it";
+    }
+
+    cluster.isolate(1, false);
+    cluster.run(seconds(1));
+    EXPECT_EQ(call_within(cluster, milliseconds(100), get).value(), "ann");
+    cluster.silence(2, 3);
+    cluster.silence(2, 1);
+    EXPECT_EQ(call_within(cluster, milliseconds(600), get).value(), "ann") << "it leads again";
+}
+
+TEST(SerialTable, ALeaderWhoseReplicasAreSlowToStoreAWriteIsNotReplaced) {
+    TestCluster cluster(serial_cast(4));
+    ASSERT_TRUE(cluster.put(4, "seat", "ann").ok());
+    const auto requests = cluster.said("serial_request");
+    cluster.hold_back("serial_write");
+    port::Request put = TestNode::put_request("seat", "bob");
+    put.deadline = cluster.at(4).now.steady + milliseconds(1400);
+    const port::Ticket ticket = cluster.at(4).send(put);
+    cluster.run(milliseconds(1100));
+    cluster.let_go();
+    cluster.run(milliseconds(50));
+    EXPECT_TRUE(cluster.at(4).take(ticket).value().ok());
+    EXPECT_EQ(cluster.said("serial_request"), requests + 1);
+}
+
+TEST(SerialTable, ALeaderThatDoesNotLearnOfANewEpochIsReplaced) {
+    TestCluster cluster(serial_cast(4));
+    ASSERT_TRUE(cluster.put(4, "seat", "ann").ok());
+    cluster.isolate(1);
+    port::AdminRequest create{new_table("extra")};
+    create.deadline = cluster.at(2).now.steady + seconds(10);
+    cluster.at(2).ask(create);
+    cluster.run(seconds(3));
+    cluster.hold_back("push_state");
+    cluster.hold_back("decided");
+    cluster.isolate(1, false);
+    cluster.run(seconds(3));
+    EXPECT_EQ(call_within(cluster, seconds(2), TestNode::order_of(port::Call::get, "seat")).value(), "ann");
+    EXPECT_LT(cluster.at(1).node->ring().epoch.value, cluster.at(4).node->ring().epoch.value);
+}
+
 TEST(SerialTable, AReplicaRejectsAnOldBallotEvenAfterARestart) {
     TestCluster cluster(serial_cast());
     ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
