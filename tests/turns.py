@@ -32,7 +32,7 @@ EXCHANGED = (
     # Messages between nodes, and their transports.
     "kernel/core/wire/", "kernel/core/member/peer.", "kernel/core/member/roster.", "kernel/host/peers/", "server/console/client_times.",
     # The cluster metadata, and the votes and plans that change it.
-    "kernel/core/ledger/", "kernel/core/consensus/acceptor.", "kernel/core/consensus/compact_state.", "kernel/core/balance/ring_plan.",
+    "kernel/core/ledger/", "kernel/core/consensus/acceptor.", "kernel/core/consensus/proposer.", "kernel/core/balance/ring_plan.",
     # Encodings that messages carry as opaque bytes: entries, request records, hints, hashes and the requests of modules.
     "interfaces/kit/", "plugins/conflict_resolver/", "kernel/core/tables/request_records.", "kernel/core/tables/hint_record.",
     "kernel/core/repair/session/group_hashes.", "kernel/features/serial/", "kernel/features/feed/watches.",
@@ -48,7 +48,7 @@ SHARES = {
     "twin": (3, [*KERNEL, "tests/sim"]),
     "large": (9, [*KERNEL, "tests/sim/large"]),
     "mixed": (10, MIXED),
-    "mixed-older": (20, MIXED),
+    "mixed-older": (15, MIXED),
     "released-clients": (8, [*DAEMON, "clients/cli"]),
     "rocksdb": (5, [*DAEMON, "tests/contract", "tests/sim"]),
     "fuzz": (3, ["kernel", "server", "plugins", "interfaces", "tests/fuzz"]),

@@ -51,7 +51,6 @@ void fill_slow_requests(const SlowReport& report, thrift::SlowRequestsResponse& 
     for (const SlowRow& row : report.groups) answer.groups.push_back(slow_row_of(row));
     for (const SlowRow& row : report.slowest) answer.slowest.push_back(slow_row_of(row));
     answer.silent = report.silent;
-    answer.older = report.older;
     answer.restarted = report.restarted;
     answer.notes = report.notes;
 }

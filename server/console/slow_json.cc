@@ -74,7 +74,7 @@ boost::json::object slow_json(const SlowReport& report) {
             {"groups", slow_rows_json(report.groups)},
             {"slowest", slow_rows_json(report.slowest)},
             {"silent", boost::json::value_from(report.silent)},
-            {"older", boost::json::value_from(report.older)},
+            {"older", boost::json::array()},
             {"restarted", boost::json::value_from(report.restarted)},
             {"notes", boost::json::value_from(report.notes)}};
 }

@@ -32,17 +32,12 @@ void fields(Io& io, M& m, const ConditionResponse*) {
     for (auto* flag : {&m.rebuilding, &m.rejects_writes, &m.awaits_hints, &m.stores_hints, &m.damaged, &m.is_volatile})
         io.flag(*flag);
     for (auto* nodes : {&m.behind, &m.suspects}) wire::nodes_fields(io, *nodes);
-    if (io.speaks(wire::protocol_of_alarms))
-        io.flag(m.disk_hangs);
-    else
-        io.lacks(m.disk_hangs);
+    io.flag(m.disk_hangs);
 }
 
-const wire::MessageType ExplainRequest::type =
-    wire::describe<ExplainRequest>(21, "explain_request", wire::protocol_min);
-const wire::MessageType ExplainResponse::type =
-    wire::describe<ExplainResponse>(22, "explain_response", wire::protocol_min);
-const wire::MessageType ConditionRequest::type = wire::describe<ConditionRequest>(50, "condition_request", 13);
-const wire::MessageType ConditionResponse::type = wire::describe<ConditionResponse>(51, "condition_response", 13);
+const wire::MessageType ExplainRequest::type = wire::describe<ExplainRequest>(21, "explain_request");
+const wire::MessageType ExplainResponse::type = wire::describe<ExplainResponse>(22, "explain_response");
+const wire::MessageType ConditionRequest::type = wire::describe<ConditionRequest>(50, "condition_request");
+const wire::MessageType ConditionResponse::type = wire::describe<ConditionResponse>(51, "condition_response");
 
 }  // namespace ashlar::server

@@ -27,7 +27,7 @@ struct ExplainResponse {
     static const wire::MessageType type;
 };
 
-/// Asks a member whether it can be relied on while another node is stopped. Since protocol 13.
+/// Asks a member whether it can be relied on while another node is stopped.
 struct ConditionRequest {
     wire::Ref ref;
     static const wire::MessageType type;
@@ -44,7 +44,7 @@ struct ConditionResponse {
     bool is_volatile = false;           ///< The node's storage engine loses all data when it stops.
     std::vector<NodeId> behind = {};    ///< The nodes that the sender knows to have missed writes.
     std::vector<NodeId> suspects = {};  ///< The members that the sender considers suspect or down.
-    bool disk_hangs = false;            ///< The node's test sync did not finish in time. Since protocol 15.
+    bool disk_hangs = false;            ///< The node's test sync did not finish in time.
     static const wire::MessageType type;
 };
 

@@ -17,16 +17,12 @@ constexpr Duration condition_timeout = seconds(2);
 constexpr Duration sync_timeout = milliseconds(1500);
 constexpr Duration sync_poll_interval = milliseconds(5);
 constexpr std::size_t inquiries_max = 1024;
-constexpr Duration recent_gossip = seconds(3);
 
-/// Derives a member's condition from its gossip. This is for members whose release is too old to be asked.
+/// Returns what gossip says about the hints of a member that did not respond.
 ConditionResponse gossiped_condition(const wire::RosterEntry& entry) {
-    ConditionResponse out{{}, entry.epoch, entry.incarnation};
-    out.rebuilding = entry.refilling_milli != 0;
-    out.rejects_writes = entry.disk == wire::DiskRoom::none;
+    ConditionResponse out;
     out.stores_hints = entry.hints != 0;
     for (const wire::KeptHints& kept : entry.kept) out.behind.push_back(kept.node);
-    out.suspects = entry.accuses;
     return out;
 }
 
@@ -57,10 +53,7 @@ bool StopCheck::administer(const port::Turn& turn, const port::AdminRequest& req
         surveys_.emplace_back(Survey{request.ticket, *call, wire::Ref{ref_}, turn.now.steady + condition_timeout});
     const wire::Message message = ConditionRequest{survey.ref};
     for (const NodeId node : living_members(metadata_.agreed())) {
-        const wire::RosterEntry* entry = peers_.members.entry(node);
-        if (node == metadata_.catalogue.self() || peers_.members.state(node) == PeerState::down || entry == nullptr ||
-            !wire::is_known(message, entry->protocol_max))
-            continue;
+        if (node == metadata_.catalogue.self() || peers_.members.state(node) == PeerState::down) continue;
         if (peers_.send(turn, node, message)) survey.awaited.insert(node);
     }
     survey.awaited.insert(metadata_.catalogue.self());
@@ -88,8 +81,6 @@ void StopCheck::note_condition(NodeId from, const ConditionResponse& condition) 
 void StopCheck::respond(const port::Turn& turn, const Inquiry& inquiry, bool disk_hangs) {
     ConditionResponse condition = own_condition(inquiry.ref);
     condition.disk_hangs = disk_hangs;
-    // Earlier releases ignore `disk_hangs`. Set `rejects_writes` too, so that they do not rely on this node either.
-    condition.rejects_writes = condition.rejects_writes || disk_hangs;
     if (inquiry.from == metadata_.catalogue.self()) return note_condition(inquiry.from, condition);
     (void)peers_.send(turn, inquiry.from, condition);
 }
@@ -118,7 +109,7 @@ void StopCheck::pump(const port::Turn& turn) {
     });
     std::erase_if(surveys_, [&](const Survey& survey) {
         if (!survey.awaited.empty() && turn.now.steady < survey.deadline) return false;
-        if (auto report = report_of(survey, turn.now.steady))
+        if (auto report = report_of(survey))
             turn.effects.answer(survey.ticket, std::move(*report));
         else
             port::refuse(turn, survey.ticket, report.error());
@@ -150,7 +141,7 @@ ConditionResponse StopCheck::own_condition(wire::Ref ref) const {
     return out;
 }
 
-std::vector<SurveyedMember> StopCheck::members_of(const Survey& survey, Instant now) const {
+std::vector<SurveyedMember> StopCheck::members_of(const Survey& survey) const {
     using Source = SurveyedMember::Source;
     const ledger::State& state = metadata_.changes.state();
     std::vector<SurveyedMember> out;
@@ -174,11 +165,8 @@ std::vector<SurveyedMember> StopCheck::members_of(const Survey& survey, Instant 
         if (const auto told = survey.conditions.find(node); told != survey.conditions.end()) {
             member.source = Source::response;
             member.condition = told->second;
-            member.tests_disk = entry->protocol_max >= wire::protocol_of_alarms;
         } else if (peers_.members.state(node) != PeerState::down) {
-            const bool is_older = !wire::is_known(ConditionRequest{}, entry->protocol_max);
-            const bool is_recent = !entry->stopping && now - peers_.members.heard(node) < recent_gossip;
-            member.source = is_older && is_recent ? Source::gossip : Source::silent;
+            member.source = Source::silent;
             member.condition = gossiped_condition(*entry);
             // Assume that the member uses this node's storage engine, because gossip does not name the engine.
             member.condition.is_volatile = !storage_.is_persistent;
@@ -210,13 +198,13 @@ Result<void> StopCheck::mark_targets(const CheckStop& call, std::vector<Surveyed
                                            ": `ashlar status` lists the nodes"));
 }
 
-Result<StopReport> StopCheck::report_of(const Survey& survey, Instant now) const {
+Result<StopReport> StopCheck::report_of(const Survey& survey) const {
     if (metadata_.catalogue.ring()->claims.empty())
         return fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why");
     for (const std::string& table : survey.call.ignored_tables)
         if (metadata_.catalogue.find(View(table)) == nullptr)
             return fail(Code::not_found, "there is no table " + kit::quoted_name(table.substr(0, 64)));
-    std::vector<SurveyedMember> members = members_of(survey, now);
+    std::vector<SurveyedMember> members = members_of(survey);
     if (auto marked = mark_targets(survey.call, members); !marked) return marked.error();
     return assess_stop(std::move(members), metadata_.catalogue, survey.call.ignored_tables);
 }

@@ -1,9 +1,8 @@
 // Answers `ashlar node safe-to-stop`.
 //
 // Gossip is seconds old, and a node that has just crashed still counts as alive there. Each check therefore asks every
-// member for its condition, and relies only on those that respond. Members of earlier releases cannot be asked, so
-// their gossip is used while it is recent. A member whose disk hangs still responds, so each one first has to complete
-// a sync.
+// member for its condition, and relies only on those that respond. A member whose disk hangs still responds, so each
+// one first has to complete a sync.
 #pragma once
 
 #include <functional>
@@ -59,9 +58,9 @@ private:
     void respond(const port::Turn& turn, const Inquiry& inquiry, bool disk_hangs);
     void note_condition(NodeId from, const ConditionResponse& condition);
     ConditionResponse own_condition(wire::Ref ref) const;
-    std::vector<SurveyedMember> members_of(const Survey& survey, Instant now) const;
+    std::vector<SurveyedMember> members_of(const Survey& survey) const;
     Result<void> mark_targets(const CheckStop& call, std::vector<SurveyedMember>& members) const;
-    Result<StopReport> report_of(const Survey& survey, Instant now) const;
+    Result<StopReport> report_of(const Survey& survey) const;
 
     const node::Metadata metadata_;
     const node::Peers peers_;

@@ -25,8 +25,7 @@ std::string own_trouble(const SurveyedMember& member, Epoch epoch) {
     if (condition.rejects_writes) return "is rejecting writes";
     if (condition.damaged) return "has a corrupt block that it cannot repair";
     if (condition.awaits_hints) return "is still receiving the writes that it missed";
-    if (member.source == Source::response && condition.epoch > epoch)
-        return "has a newer ring than the node that was asked";
+    if (condition.epoch > epoch) return "has a newer ring than the node that was asked";
     return {};
 }
 
@@ -54,7 +53,7 @@ void find_troubles(std::vector<SurveyedMember>& members, const MemberIndex& inde
                 member->about.trouble = trouble;
     };
     for (const SurveyedMember& reporter : members) {
-        if (reporter.source < Source::gossip) continue;
+        if (reporter.source != Source::response) continue;
         blame(reporter.condition.behind, "has not yet received writes that " + reporter.about.name + " knows of");
         // Ignore the suspicions of a node that is to be stopped, since a node that is cut off suspects all others.
         if (!reporter.is_target) blame(reporter.condition.suspects, "cannot be reached by " + reporter.about.name);
@@ -291,24 +290,15 @@ StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& c
     const bool reads_are_local = std::ranges::all_of(catalogue.tables(), [&](const port::Table& table) {
         return has_local_levels(catalogue.at(table.id)) || std::ranges::count(ignored_tables, table.name) != 0;
     });
-    std::size_t remaining = 0, older = 0, untested = 0;
+    std::size_t remaining = 0;
     for (const SurveyedMember& member : members) {
         if (member.is_target) add_target_reasons(member, index, reads_are_local, report);
-        remaining += !member.is_target && member.source >= Source::gossip ? 1 : 0;
-        older += member.source == Source::gossip ? 1 : 0;
-        untested += !member.is_target && member.source == Source::response && !member.tests_disk ? 1 : 0;
+        remaining += !member.is_target && member.source == Source::response ? 1 : 0;
         report.members.emplace_back(member.about).is_down = member.source == Source::down;
     }
     if (2 * remaining <= members.size() && report.reasons.empty())
         report.notes.push_back(kit::text("only ", remaining, " of ", members.size(),
                                          " members would remain, so tables and the ring could not be changed"));
-    if (older != 0)
-        report.notes.push_back(
-            kit::text("the condition of ", older, older == 1 ? " member" : " members",
-                      " of an earlier release is known only from gossip, which is a few seconds old"));
-    if (untested != 0)
-        report.notes.push_back(kit::text(untested, untested == 1 ? " member runs" : " members run",
-                                         " a release before 0.12.0, which does not notice a disk that hangs"));
     return report;
 }
 

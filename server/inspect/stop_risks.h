@@ -17,13 +17,12 @@ namespace ashlar::server {
 
 struct SurveyedMember {
     /// How the member's condition is known. For a `silent` member it is the last one that gossip reported.
-    enum class Source : std::uint8_t { down, silent, gossip, response };
+    enum class Source : std::uint8_t { down, silent, response };
 
     StopReport::Member about;
     Source source = Source::down;
     ConditionResponse condition = {};
     bool is_target = false;
-    bool tests_disk = false;  ///< Whether the member's release syncs its disk before it responds.
 };
 
 StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& catalogue,

@@ -6,16 +6,6 @@
 #include "ring/replicators.h"
 
 namespace ashlar::server {
-namespace {
-
-/// The first protocol version in which nodes can read cluster metadata that names the replicator.
-constexpr std::uint8_t protocol_of_replicators = 6;
-/// The first protocol version in which nodes can plan a balanced ring after its partitions were doubled.
-constexpr std::uint8_t protocol_of_doubling = 13;
-/// The first protocol version in which nodes can read the metadata that a recovery from a lost majority writes.
-constexpr std::uint8_t protocol_of_recoveries = 13;
-
-}  // namespace
 
 Result<void> AgreementCheck::enough_are_up(const std::vector<NodeId>& dead,
                                            const std::vector<std::string>& allowed) const {
@@ -49,24 +39,11 @@ Result<void> AgreementCheck::enough_are_up(const std::vector<NodeId>& dead,
                     kit::text(found, "add --allow no-majority to go on without ", who,
                               ". Do that only for nodes that are stopped: if they are merely cut off, the cluster "
                               "splits in two"));
-    balance::RingEdit removal;
-    removal.dead = dead;
-    const std::vector<NodeId> older = below(protocol_of_recoveries, removal);
-    if (older.empty() || up * 2 == voters.size()) return {};
-    return fail(Code::unsupported,
-                kit::text("going on with fewer than half of the nodes requires version 0.10.0 or later, but these "
-                          "nodes run an older version or have not been reachable since this node started: ",
-                          names_.list_of(older), ". Upgrade them, which needs no majority, or force-remove them too"));
+    return {};
 }
 
 Result<void> AgreementCheck::all_have(const std::string& replicator,
                                       const std::vector<balance::MeasuredNode>& measured) const {
-    const std::vector<NodeId> older = below(protocol_of_replicators, {});
-    if (!older.empty())
-        return fail(Code::unsupported,
-                    "changing the replicator requires version 0.4.0 or later, but these nodes run an older version or "
-                    "have not been reachable since this node started: " +
-                        names_.list_of(older) + ". Start them with 0.4.0 or later first");
     const auto mine = [&replicator](const std::string& text) { return text.starts_with(replicator + " "); };
     const ledger::Agreed& agreed = changes_.state().agreed;
     const auto own = std::ranges::find(measured, changes_.state().node, &balance::MeasuredNode::node);
@@ -102,15 +79,6 @@ Result<void> AgreementCheck::all_have(const std::string& replicator,
         kit::text(
             names_.list_of(silent), " did not report whether the replicator ", replicator,
             " is installed: start the nodes that are down, or force-remove them first (`ashlar cluster plan --dead`)"));
-}
-
-Result<void> AgreementCheck::all_support_doubling() const {
-    const std::vector<NodeId> older = below(protocol_of_doubling, {});
-    if (older.empty()) return {};
-    return fail(Code::unsupported,
-                "changing the number of partitions requires version 0.10.0 or later, but these nodes run an older "
-                "version or have not been reachable since this node started: " +
-                    names_.list_of(older) + ". Start them with 0.10.0 or later first");
 }
 
 }  // namespace ashlar::server

@@ -57,9 +57,9 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
                                                   ": use the node's 16-digit ID instead (see `ashlar status --json`)"));
         found = &entry;
     }
-    // A node that has just started gossips in its oldest protocol version, which has no fields for its disk formats or
-    // its machine. Empty `formats` therefore mean that its machine is not known yet.
-    if (found != nullptr && is_new && !agreed().machines.empty() && found->protocol_max >= 11 && found->formats.empty())
+    // A node of 0.15.0 or 0.16.0 that has just started gossips in protocol 6, which has no fields for its disk formats
+    // or its machine. Empty `formats` therefore mean that its machine is not known yet.
+    if (found != nullptr && is_new && !agreed().machines.empty() && found->formats.empty())
         return fail(Code::unavailable, name + " has just started and has not reported its machine yet: try again");
     if (found != nullptr) return found;
     if (is_new && !name.empty() && members_.newest_refused_name() == name)

@@ -44,8 +44,6 @@ Result<PlanInputs> RingChanges::inputs_of(const RingRequest& asked,
             return able.error();
     if (!edit->replicator.empty())
         if (auto able = agreement_.all_have(edit->replicator, measured); !able) return able.error();
-    if (asked.partitions != 0)
-        if (auto able = agreement_.all_support_doubling(); !able) return able.error();
     auto nodes = snapshots(*edit);
     return PlanInputs{asked,
                       std::move(*edit),
@@ -114,8 +112,6 @@ Result<void> RingChanges::offer(PlanDraft& draft, const RingRequest& asked) {
     if (report.plan == 0) return {};
     if (auto able = check(draft.edit, draft.spread, asked.allow); !able) return able;
     for (std::string& warning : warnings_of(draft)) report.warnings.push_back(std::move(warning));
-    // Outdated members only cause a warning here, so that a plan can still be previewed during a rolling upgrade.
-    if (auto able = agreement_.all_can_read(draft.edit); !able) report.warnings.push_back(able.error().detail);
     // Keep only the latest balancing plan, because its load measurements take memory and soon become outdated.
     std::erase_if(planned_, [&](const Planned& known) {
         return known.plan == report.plan || (asked.balance && !known.edit.loads.empty());
@@ -233,13 +229,11 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
                             fail(Code::not_found,
                                  "this node does not know that plan: it keeps only its recent plans, and loses them "
                                  "when it restarts. Run `ashlar cluster plan` again"));
-    if (auto able = agreement_.all_can_read(known->edit); !able)
-        return port::refuse(turn, request.ticket, able.error());
     if (auto able = check(known->edit, {}, known->allow); !able)
         return port::refuse(turn, request.ticket, able.error());
     change(
         turn, request,
-        [this, find, may_overtake = agreement_.may_overtake(known->edit)](ledger::Agreed& state) {
+        [this, find](ledger::Agreed& state) {
             const auto planned = find();
             const Error outdated = fail(
                 Code::conflict, "the cluster has changed since this plan was made: run `ashlar cluster plan` again");
@@ -251,16 +245,16 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
                                       state.replicator == agreed().replicator;
             if (!balance::is_up_to_date(is_undecided ? agreed() : state, planned->edit, *planned->wanted))
                 return Result<void>(outdated);
-            return balance::begin_move(state, *planned->wanted, may_overtake);
+            return balance::begin_move(state, *planned->wanted);
         },
         &*known);
 }
 
 void RingChanges::cancel(const port::Turn& turn, const port::AdminRequest& request) {
-    change(turn, request, [this, may_overtake = agreement_.may_overtake({})](ledger::Agreed& state) -> Result<void> {
+    change(turn, request, [this](ledger::Agreed& state) -> Result<void> {
         auto back = plan_back(state, parts_.partitioner, parts_.replicators);
         if (!back) return back.error();
-        return balance::begin_move(state, *back, may_overtake);
+        return balance::begin_move(state, *back);
     });
 }
 

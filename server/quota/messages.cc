@@ -20,7 +20,7 @@ void fields(Io& io, M& m, const UsageTotals*) {
     wire::table_bytes_fields(io, m.tables);
 }
 
-const wire::MessageType UsageReport::type = wire::describe<UsageReport>(48, "usage_report", 13);
-const wire::MessageType UsageTotals::type = wire::describe<UsageTotals>(49, "usage_totals", 13);
+const wire::MessageType UsageReport::type = wire::describe<UsageReport>(48, "usage_report");
+const wire::MessageType UsageTotals::type = wire::describe<UsageTotals>(49, "usage_totals");
 
 }  // namespace ashlar::server

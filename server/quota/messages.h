@@ -1,4 +1,4 @@
-// The messages that add up the usage of tables. They use the background channel, and exist from protocol 13 on.
+// The messages that add up the usage of tables. They use the background channel.
 #pragma once
 
 #include <cstdint>

@@ -141,8 +141,7 @@ void UsageExchange::adopt(const port::Turn& turn, const UsageTotals& totals) {
 
 /// Sends without acknowledgement, because the next exchange supersedes a lost message.
 void UsageExchange::send(const port::Turn& turn, NodeId to, const wire::Message& message) const {
-    const wire::RosterEntry* entry = peers_.members.entry(to);
-    if (entry == nullptr || !wire::is_known(message, entry->protocol_max)) return;
+    if (peers_.members.entry(to) == nullptr) return;
     (void)peers_.send(turn, to, message, port::Channel::background);
 }
 

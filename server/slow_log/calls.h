@@ -52,9 +52,9 @@ struct SlowReport {
     std::uint64_t slow = 0;        ///< The number of slow requests, including those that `groups` omits.
     std::vector<SlowRow> groups;   ///< The largest group comes first.
     std::vector<SlowRow> slowest;  ///< Single requests. The slowest comes first.
-    // The names of the members whose requests are missing in whole or in part, because they did not respond (`silent`),
-    // run too old a release (`older`), or started within the period (`restarted`).
-    std::vector<std::string> silent, older, restarted;
+    // The names of the members whose requests are missing in whole or in part, because they did not respond (`silent`)
+    // or started within the period (`restarted`).
+    std::vector<std::string> silent, restarted;
     std::vector<std::string> notes;  ///< The same gaps, as sentences for the operator.
 };
 

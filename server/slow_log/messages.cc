@@ -44,7 +44,7 @@ void fields(Io& io, M& m, const SlowLogResponse*) {
     slow_entries_fields(io, m.slowest);
 }
 
-const wire::MessageType SlowLogRequest::type = wire::describe<SlowLogRequest>(54, "slow_log_request", 13);
-const wire::MessageType SlowLogResponse::type = wire::describe<SlowLogResponse>(55, "slow_log_response", 13);
+const wire::MessageType SlowLogRequest::type = wire::describe<SlowLogRequest>(54, "slow_log_request");
+const wire::MessageType SlowLogResponse::type = wire::describe<SlowLogResponse>(55, "slow_log_response");
 
 }  // namespace ashlar::server

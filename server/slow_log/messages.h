@@ -1,5 +1,4 @@
-// The messages with which `ashlar slow` collects the slow requests of all nodes. They use the peer link, and exist from
-// protocol 13 on.
+// The messages with which `ashlar slow` collects the slow requests of all nodes. They use the peer link.
 #pragma once
 
 #include <cstdint>

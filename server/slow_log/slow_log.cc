@@ -101,11 +101,7 @@ void SlowLog::ask_members(const port::Turn& turn, const SlowLogRequest& request,
     for (const NodeId node : coordinators()) {
         if (peers_.members.disk_hangs(node)) question.report.add_hung_disk(node);
         if (node == catalogue_.self()) continue;
-        const wire::RosterEntry* entry = peers_.members.entry(node);
-        const bool is_up = entry != nullptr && peers_.members.state(node) != PeerState::down;
-        if (entry != nullptr && !wire::is_known(message, entry->protocol_max))
-            question.report.add_older(node);
-        else if (is_up && peers_.send(turn, node, message))
+        if (peers_.members.state(node) != PeerState::down && peers_.send(turn, node, message))
             question.awaited.insert(node);
         else
             question.report.add_silent(node);

@@ -173,13 +173,9 @@ SlowReport ReportBuilder::finish(const Naming& naming) const {
     for (const wire::SlowEntry& entry : slowest_) out.slowest.push_back(rows.row_of(entry));
     out.summary = summary(out, naming);
     out.silent = sorted_names(silent_, naming);
-    out.older = sorted_names(older_, naming);
     out.restarted = sorted_names(restarted_, naming);
     add_note(out.notes, out.silent, " did not respond, so the requests that it coordinated are missing",
              " did not respond, so the requests that they coordinated are missing");
-    add_note(out.notes, out.older,
-             " runs a release before 0.10.0, which records no slow requests and reports no causes",
-             " run a release before 0.10.0, which records no slow requests and reports no causes");
     add_note(out.notes, out.restarted, " started within this period, and has no record of earlier requests",
              " started within this period, and have no record of earlier requests");
     return out;

@@ -34,7 +34,6 @@ public:
     void add(NodeId from, const SlowLogResponse& response);
     void add_silent(NodeId node) { silent_.push_back(node); }
     void add_hung_disk(NodeId node) { hung_.push_back(node); }
-    void add_older(NodeId node) { older_.push_back(node); }
     SlowReport finish(const Naming& naming) const;
 
 private:
@@ -46,7 +45,7 @@ private:
     Groups groups_{groups_merged};
     std::vector<wire::SlowEntry> slowest_;
     std::uint64_t requests_ = 0;
-    std::vector<NodeId> silent_, older_, restarted_, hung_;
+    std::vector<NodeId> silent_, restarted_, hung_;
 };
 
 }  // namespace ashlar::server

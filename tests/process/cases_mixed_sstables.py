@@ -1,15 +1,15 @@
-"""The migration of the SSTables of 0.15.0 during an upgrade (see cases_mixed.py)."""
+"""The migration of the SSTables of 0.15.0 during an upgrade (see mixed.py)."""
 
 import contextlib
 import pathlib
 import shutil
 
 import conversion
-from cases_mixed import NEW, OLD, V0_15, Mixed, load_tests  # noqa: F401
 from client import *  # noqa: F403
 from followers import ok
 from harness import UNHURRIED, Cli, wait_until
 from lsm_files import SMALL_FILES, sstables, start_migrating
+from mixed import NEW, OLD, V0_15, Mixed, load_tests  # noqa: F401
 from patient_client import Client
 from traffic import ALL, Traffic, lost, make_sure, missing
 

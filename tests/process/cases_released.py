@@ -166,6 +166,23 @@ class FirstReleasedData(Released):
                 layout.truncate()
         return folder
 
+    def test_a_cluster_that_is_upgraded_all_at_once_offers_everything_although_a_member_stays_down(self):
+        """The nodes know the third member only from their disks, with the protocol of the old release or with none."""
+        folder = self.playground("three-nodes", "ashlar-kept")
+        cluster = Cluster(self.workspace, 3, "playground")
+        self.start(*cluster.daemons[:2])
+        wait_until("the two nodes to meet", lambda: all(cluster.standing(at, 1 - at).state == "alive" for at in (0, 1)))
+        self.whole(cluster.daemons[0], expected_tables(folder + "/expected.*.jsonl"))
+        cli = Cli(cluster.daemons[0])
+        for words in ("table create counts --resolver serial --changes 1h", "token create newcomer", "cluster plan --partitions 2048",
+                      "put session ann --ttl 1h", "get session --touch 10h"):
+            done = cli(*words.split())
+            self.assertEqual(done.returncode, 0, (words, done.stderr))
+        with Store(cluster.daemons[0].client_port) as store:
+            self.assertEqual(store.increment(IncrementRequest(table="counts", key=b"hits", amount=7)).value, 7)
+            session, = store.get(GetRequest(table="default", key=b"session")).values
+            self.assertGreater(session.expires_us, (time.time() + 9 * 3600) * 1e6)
+
     def test_hints_stored_by_the_old_release_are_delivered_to_the_node_that_was_killed(self):
         folder = self.playground("three-nodes", "ashlar-kept")
         tables = expected_tables(folder + "/expected.*.jsonl")

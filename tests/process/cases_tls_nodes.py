@@ -36,8 +36,6 @@ def unchecked(context):
 class SecureCluster(Cluster):
     """A cluster whose nodes have certificates from `ashlar cert`."""
 
-    reloaded = ()  # The nodes that load renewed files only on a reload, as those of 0.6.0 do.
-
     def __init__(self, workspace, mode, **settings):
         super().__init__(workspace, 3, **settings)
         keys(workspace, "init", "--cluster", self.name)
@@ -71,10 +69,7 @@ class SecureCluster(Cluster):
         if done.returncode:
             raise AssertionError(done.stderr.decode())
         for daemon, old in zip(self.daemons, before):
-            if daemon in self.reloaded:
-                daemon.process.send_signal(signal.SIGHUP)
-            said = "the configuration was reloaded" if daemon in self.reloaded else "loaded the renewed certificate files"
-            wait_until("its new files", lambda daemon=daemon, old=old, said=said: said in daemon.log()[old:])
+            wait_until("its new files", lambda daemon=daemon, old=old: "loaded the renewed certificate files" in daemon.log()[old:])
         self.tls = client_context(self.workspace.file("keys/client-admin"))
 
     def store(self, number, **more):

@@ -38,7 +38,8 @@ test('process', process_python, args: [files('run.py'), '--tap', '--build', meso
   is_parallel: false, depends: [ashlard, ashlar_command, thrift_python, plugin_modules, second_engine])
 # Nodes of the released state beside today's; tools/released builds them, and these suites are run after it.
 if get_option('b_sanitize') == 'none'
-  foreach suite, cases : {'mixed': ['cases_mixed.'], 'mixed-older': ['cases_mixed_', 'cases_libraries.Released']}
+  foreach suite, cases : {'mixed': ['cases_mixed.', 'cases_mixed_requests.', 'cases_mixed_upgrade.'],
+                          'mixed-older': ['cases_mixed_older.', 'cases_mixed_sstables.', 'cases_libraries.Released']}
     test(suite, process_python, args: [files('run.py'), '--tap', '--build', meson.project_build_root(), cases],
       suite: suite, protocol: 'tap', timeout: 1800, is_parallel: false, depends: [ashlard, ashlar_command, thrift_python, plugin_modules])
   endforeach

@@ -17,9 +17,8 @@ from thrift.transport.TTransport import TTransportException
 # The errors that are expected while nodes are down or their disks are full.
 PASSING = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERROR_OVERLOADED, constants.ERROR_CLOSED,
            constants.ERROR_NO_SPACE)
-# Matches the refusal of a request ID that is older than the key's request history. The last two alternatives are the wording of
-# 0.8.0, whose nodes respond in mixed clusters.
-TOO_OLD = re.compile("older than the key's request history|has forgotten|older than what the key remembers")
+# Matches the refusal of a request ID that is older than the key's request history.
+TOO_OLD = re.compile("older than the key's request history")
 # The timeout is short, so that a client gives up on a hanging node, which then handles the abandoned request late.
 TIMEOUT_MS = 1000
 # How often a client asks for the outcome of a write before it records the outcome as unknown.

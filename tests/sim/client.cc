@@ -23,7 +23,7 @@ bool Town::anybody_up() const {
 }
 
 bool Town::all_record() const {
-    return storm != nullptr && storm->older == 0 && std::ranges::none_of(machines, &Machine::makes_unrecorded);
+    return storm != nullptr && std::ranges::none_of(machines, &Machine::makes_unrecorded);
 }
 
 WallTime Town::wall_low(Instant from, Instant to) const {

@@ -80,15 +80,12 @@ void Client::touch() {
     const std::string place = spot.prefix + order.item.key;
     const Consistency level = order.consistency;
     const Reach written = owners_written(spot, Consistency{}, order.strict);
-    // Tell the checker that a touch extends no TTL while any member uses a node protocol older than version 11.
-    const bool may_lengthen =
-        std::ranges::all_of(town_.machines, [](const Machine* machine) { return machine->protocol() >= 11; });
-    if (may_lengthen) town_.model.begin_touch(place);
+    town_.model.begin_touch(place);
     const Duration most{order.item.touch.us + order.item.touch.us / 4};
     send(spot, std::move(order), [=, this, invoked = town_.agenda.now()](const OwnedAnswer& answer) {
         rest();
         const Instant now = town_.agenda.now();
-        if (may_lengthen) town_.model.end_touch(place, town_.dated_high(invoked, now) + most);
+        town_.model.end_touch(place, town_.dated_high(invoked, now) + most);
         if (answer.kind != OwnedAnswer::Kind::reply || !still_there(spot)) return;
         town_.show(place, answer.item.values, invoked, owners_answered(spot, level, answer.item));
         note_read(spot, place, answer.item);

@@ -52,10 +52,6 @@ void Cluster::draw() {
     draw_more(storm_, swarm_, more_, plan_.recipe.partitioner);
     draw_healing(storm_, rare_);
     draw_older(storm_, SeededRandom(plan_.seed ^ 0x6f6c646572));
-    // Beside older nodes only watches work, and they need one node of this release.
-    if (plan_.feed && (storm_.older == storm_.nodes || plan_.seed % 2 == 0)) storm_.older = 0;
-    if (plan_.rights || plan_.serial) storm_.older = 0;  // beside one of them nobody is granted anything, and no table is serial
-    if (plan_.machines || plan_.quotas) storm_.older = 0;  // they could not read such a ring
     draw_merging(swarm_, plan_.seed, plan_.recipe.resolver);
     if (!plan_.scales && std::ranges::count(plan_.without, "haste") == 0)
         draw_haste(storm_, swarm_, SeededRandom(plan_.seed ^ 0x6861737465));
@@ -199,8 +195,7 @@ Seat Cluster::seat_of(std::uint32_t place, const std::vector<Member>& founders, 
         seat.replication.per_datacentre.emplace_back(datacentre(site), storm_.by_site[site]);
     seat.expect = storm_.nodes;
     seat.replace_dead_node_after = storm_.replace_dead_node_after;
-    // The protocols from 16 on have the same messages, so only the earlier ones are worth simulating.
-    constexpr std::uint8_t older_protocols = 16 - wire::protocol_min;
+    constexpr std::uint8_t older_protocols = wire::protocol_max - wire::protocol_min;
     if (place < storm_.older)
         seat.protocol = static_cast<std::uint8_t>(wire::protocol_min + (plan_.seed + place) % older_protocols);
     seat.acts_large = plan_.seed % 3 == 0;

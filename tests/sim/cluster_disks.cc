@@ -74,7 +74,7 @@ void Cluster::restore_young_copy() {
 /// Fills the disk of one replica. Every kind of write through it must succeed, because the other replicas are a quorum.
 void Cluster::write_through_full_disk() {
     SeededRandom random(plan_.seed ^ 0x66756c6c);
-    if (!persistent_ || storm_.older != 0 || !storm_.by_site.empty() || town_->tables.empty()) return;
+    if (!persistent_ || !storm_.by_site.empty() || town_->tables.empty()) return;
     start_all();
     if (wrong() || !settle()) return;
     const std::string table = town_->tables.front().name;

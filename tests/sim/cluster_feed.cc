@@ -38,7 +38,7 @@ void Cluster::draw_feed(SeededRandom random) {
     lighten_load(swarm_, storm_);
     if (!storm_.feed_faults) return;
     const bool has_copies = storm_.by_site.empty() ? storm_.replicas >= 3 : std::ranges::min(storm_.by_site) >= 3;
-    faults.is_routine = random.one_in(4) && persistent_ && storm_.older == 0 && !plan_.machines && !plan_.scales;
+    faults.is_routine = random.one_in(4) && persistent_ && !plan_.machines && !plan_.scales;
     faults.crashes_once = faults.is_routine && has_copies && random.one_in(2);
     if (faults.is_routine) {
         keep_routine_faults(swarm_, storm_);
@@ -61,22 +61,18 @@ void Cluster::make_feed_clients() {
     setup.is_routine = feed_faults_.is_routine;
     setup.has_other_waiters = plan_.rights;
     setup.is_serial = plan_.serial && random.one_in(2);
-    setup.has_groups = storm_.older == 0 && !storm_.ordered && !random.one_in(4);
+    setup.has_groups = !storm_.ordered && !random.one_in(4);
     setup.written = {FeedClients::table};
-    // Change feeds are unavailable while a member runs an older release, so in such clusters clients only watch keys.
-    if (storm_.older == 0) {
-        setup.followed = {FeedClients::table};
-        if (plan_.serial) setup.followed.push_back(SerialClients::table);
-        if (!plan_.serial && random.one_in(2)) setup.followed.push_back(plan_.groups ? crowd_.front().name : "default");
-        if (storm_.alters) setup.followed.push_back(setup.written.emplace_back(altered_table));
-    }
+    setup.followed = {FeedClients::table};
+    if (plan_.serial) setup.followed.push_back(SerialClients::table);
+    if (!plan_.serial && random.one_in(2)) setup.followed.push_back(plan_.groups ? crowd_.front().name : "default");
+    if (storm_.alters) setup.followed.push_back(setup.written.emplace_back(altered_table));
     const auto machines = [this] {
         std::vector<Machine*> out = town_->machines;
         if (feed_faults_.is_settled) {
             out.clear();
             for (const Post* post : serving()) out.push_back(post->machine.get());
         }
-        std::erase_if(out, [](const Machine* machine) { return machine->protocol() != wire::protocol_max; });
         return out;
     };
     FeedContext context{agenda_, trace_, nullptr, machines};

@@ -35,9 +35,8 @@ void Cluster::draw_groups(SeededRandom random) {
     // Set the limits so low that even small groups are repaired key by key and are reported as large in gossip.
     swarm_.limits.keys_fetched_whole = 1;
     swarm_.limits.group_keys_warn = 4;
-    // Key groups cannot be used while a member runs an older release, or with the `ordered` partitioner, which keeps
-    // related keys together anyway.
-    const bool may_group = storm_.older == 0 && !storm_.ordered;
+    // Key groups cannot be used with the `ordered` partitioner, which keeps related keys together anyway.
+    const bool may_group = !storm_.ordered;
     Terms own = draw_terms(storm_, random);
     own.ttl = Duration{0};
     crowd_ = {SteadyTable{"groups", Terms{storm_.owners()}, may_group}, SteadyTable{"own-groups", own, may_group}};
@@ -126,7 +125,7 @@ bool Cluster::is_proven_since(const std::string& name, Instant since) const {
 /// replica starts the Merkle tree comparison.
 void Cluster::let_owner_miss_writes() {
     SeededRandom random(plan_.seed ^ 0x6d6973736564);
-    if (!persistent_ || storm_.older != 0 || town_->tables.empty() || !random.one_in(2)) return;
+    if (!persistent_ || town_->tables.empty() || !random.one_in(2)) return;
     const std::string table = town_->tables.front().name;
     const Bytes session = missed_key(0);
     std::vector<Machine*> owners;

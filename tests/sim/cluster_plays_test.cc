@@ -175,15 +175,6 @@ void the_only_replica_of_a_table_is_force_removed(ReplicaStage& stage) {
     stage.administer({server::ChangeRing{plan}});
 }
 
-void all_restart_after_a_member_is_lost(ReplicaStage& stage) {
-    for (const std::size_t place : stage.all()) stage.at(place).crash(Loss::nothing);
-    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).start();
-    stage.wait(found_down);
-    server::RingRequest plan = plan_to({});
-    plan.capacity = {{"n0", 3}};
-    stage.change_ring(plan);
-}
-
 // Plays with gossip and surveys, whose bugs the simulator's audits report
 
 void a_member_of_a_large_cluster_dies(ReplicaStage& stage) {
@@ -238,8 +229,6 @@ constexpr ReplicaPlay cluster_plays[] = {
     REPLICA_PLAY(vote_twice, a_proposer_has_missed_a_chosen_value),
     REPLICA_PLAY(wait_for_dead, a_dead_member_is_force_removed, one_joins),
     REPLICA_PLAY(lose_silently, the_only_replica_of_a_table_is_force_removed, one_joins),
-    REPLICA_PLAY(forget_protocols, all_restart_after_a_member_is_lost, {}, "the operator is refused",
-                 "recorded protocol"),
     REPLICA_PLAY(revive_by_old_mark, a_member_of_a_large_cluster_dies, large, "which never sent it"),
     REPLICA_PLAY(keep_withdrawn_accusation, a_member_of_a_large_cluster_is_accused_and_returns, large, "has withdrawn"),
     REPLICA_PLAY(leave_out_member, a_member_holds_a_hint_during_a_survey, large, "was not found clear"),

@@ -34,7 +34,7 @@ std::vector<Machine*> Cluster::owners_of(const std::string& key) {
 void Cluster::let_two_return() {
     SeededRandom random(plan_.seed ^ 0x72657475726e);
     const bool has_room = !storm_.little_hint_room || swarm_.limits.hint_bytes >= 10'000;
-    if (!persistent_ || storm_.replicas != 3 || storm_.older != 0 || !has_room || serving().size() < 5) return;
+    if (!persistent_ || storm_.replicas != 3 || !has_room || serving().size() < 5) return;
     const auto key = [](int number) { return kit::text("written while two were away ", number); };
     std::vector<Machine*> away = owners_of(key(0));
     if (away.size() != 3) return;

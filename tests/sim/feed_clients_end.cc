@@ -130,11 +130,9 @@ void FeedClients::check_idle_waits() {
     const Epoch epoch_before = newest_epoch();
     agenda.run(agenda.now() + quiet_for);
     const std::uint64_t calls = context_.calls - calls_before, messages = feed_messages() - messages_before;
-    // Each new epoch ends all waits, so allow extra calls for it. Allow more if a member runs an older release, which
-    // limits each wait to 1 s.
+    // Each new epoch ends all waits, so allow extra calls for it.
     const std::uint64_t epochs = newest_epoch().value - epoch_before.value;
-    const std::uint64_t allowed =
-        (followers_.size() + watchers_.size()) * ((town_.storm->older == 0 ? 4 : 20) + 3 * epochs);
+    const std::uint64_t allowed = (followers_.size() + watchers_.size()) * (4 + 3 * epochs);
     if (calls > allowed || messages > 4 * allowed * town_.machines.size())
         context_.complain(kit::text("without any write, waiting clients cause ", calls, " calls and ", messages,
                                     " feed messages in ", quiet_for.us / 1'000'000, " s"));

@@ -207,7 +207,6 @@ private:
     std::string move_text() const;
     void bend(port::AdminRequest& order);
     void bend(port::Request& order);
-    void forget_protocols();
     // machine_serial.cc: planted bugs of serial tables
     bool pretends_vote(const port::Peer& to, const wire::Message& message);
     void pretend_yes(NodeId node, wire::Ref ref);

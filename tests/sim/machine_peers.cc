@@ -129,9 +129,9 @@ bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Mess
     if (channel == port::Channel::background) {
         if (seat_.network->loses_hints() && std::holds_alternative<wire::PushHint>(message)) return true;
         if (pretends_survivor(to, message)) return true;
-        // As releases up to 0.6.0 speak to a node that they do not know yet.
+        // Releases 0.15.0 and 0.16.0 use protocol 6 for a node that they do not know yet.
         const bool begins = seat_.protocol < wire::protocol_max && to.node == NodeId{};
-        wire::FrameWriter writer(self_, cluster(), begins ? std::uint8_t{1} : to.protocol);
+        wire::FrameWriter writer(self_, cluster(), begins ? std::uint8_t{6} : to.protocol);
         writer.add(recipe_.sabotage == Sabotage::vote_twice ? twice_given(message) : message);
         Bytes frame;
         writer.take(frame);

@@ -188,12 +188,6 @@ void Machine::bend(port::AdminRequest& order) {
     }
 }
 
-void Machine::forget_protocols() {
-    ledger::State state = ledger_->state();
-    for (ledger::Address& address : state.addresses) address.protocol = 0;
-    if (!ledger_->store_now(state)) std::abort();
-}
-
 bool Machine::owns_alone(NodeId node, const port::Table& table) const {
     Walk walk;
     return std::ranges::any_of(agreed().ring.claims, [&](const Claim& claim) {

@@ -193,16 +193,6 @@ TEST(SlowRequests, ASlowScanIsAttributedToTheSlowDiskOfAReplica) {
     EXPECT_EQ(report.groups.front().waited_for, "disk of n1");
 }
 
-TEST(SlowRequests, ASlowReplicaOfAnOlderReleaseIsReportedWithAnUnknownCause) {
-    SlowStage stage(1, Sabotage::none, 1);
-    stage.create_table(false);
-    const server::SlowReport report = with_a_slow_replica(stage);
-    ASSERT_FALSE(report.groups.empty());
-    EXPECT_EQ(report.groups.front().waited_for, last_name(stage) + " (cause unknown)");
-    EXPECT_EQ(report.older, std::vector{last_name(stage)});
-    EXPECT_TRUE(report.silent.empty());
-}
-
 TEST(SlowRequests, TheReportListsNodesThatDidNotRespondOrHaveRestarted) {
     SlowStage stage(7);
     stage.wait(seconds(30));

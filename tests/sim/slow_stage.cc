@@ -5,8 +5,7 @@
 
 namespace ashlar::sim {
 
-SlowStage::SlowStage(std::uint64_t seed, Sabotage sabotage, std::size_t older)
-    : random_(seed), network_(agenda_, trace_, storm_, seed) {
+SlowStage::SlowStage(std::uint64_t seed, Sabotage sabotage) : random_(seed), network_(agenda_, trace_, storm_, seed) {
     // A disk operation takes two of these delays, so the largest values cause slow requests even in a healthy cluster.
     swarm_.lane_delay_max = microseconds(200 + static_cast<std::int64_t>(random_.below(1800)));
     storm_.link_delay_max = microseconds(100 + static_cast<std::int64_t>(random_.below(900)));
@@ -14,11 +13,11 @@ SlowStage::SlowStage(std::uint64_t seed, Sabotage sabotage, std::size_t older)
     swarm_.engine_settings = {{"memtable_bytes", "256KiB"},    {"log_segment_bytes", "64KiB"},
                               {"log_reserve_bytes", "4KiB"},   {"block_cache_bytes", "64KiB"},
                               {"disk_reserve_bytes", "64KiB"}, {"partitions", "16"}};
-    start_machines(sabotage, older);
+    start_machines(sabotage);
     wait(seconds(6));
 }
 
-void SlowStage::start_machines(Sabotage sabotage, std::size_t older) {
+void SlowStage::start_machines(Sabotage sabotage) {
     const std::size_t count = 3 + random_.below(3);
     const node::Identity usual;
     std::vector<Member> founders;
@@ -38,7 +37,6 @@ void SlowStage::start_machines(Sabotage sabotage, std::size_t older) {
         seat.node = founders[place].node;
         seat.founders = founders;
         seat.founding_seed = founding_seed;
-        if (place + older >= count) seat.protocol = wire::protocol_of_waits - 1;
         Reports reports;
         reports.crashed = [](Loss) {};
         reports.sync_failed = [] {};

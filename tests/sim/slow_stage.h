@@ -14,8 +14,7 @@ class SlowStage {
 public:
     static constexpr const char* table = "carts";
 
-    /// The last `older` machines use the node protocol of release 0.9.2, which cannot report why a request was slow.
-    explicit SlowStage(std::uint64_t seed, Sabotage sabotage = Sabotage::none, std::size_t older = 0);
+    explicit SlowStage(std::uint64_t seed, Sabotage sabotage = Sabotage::none);
 
     struct Workload {
         std::uint32_t clients = 4;
@@ -51,7 +50,7 @@ public:
     const std::string& trouble() const { return trouble_; }
 
 private:
-    void start_machines(Sabotage sabotage, std::size_t older);
+    void start_machines(Sabotage sabotage);
     void send_next(const Workload& workload);
     OwnedOrder draw_order(const Workload& workload);
 

@@ -180,8 +180,7 @@ void draw_ring_changes(Storm& storm, Swarm& swarm, SeededRandom random) {
     const char* const partitions = std::array<const char*, 4>{"4", "8", "16", "64"}[random.below(4)];
     // The fewer there are, the sooner they have moved, and the next change can come.
     swarm.engine_settings["partitions"] = swarm.engine_settings["initial_ranges"] = partitions;
-    // Older nodes could not read the state: such a change is refused.
-    if (!changes || storm.nodes == 1 || storm.older != 0) return;
+    if (!changes || storm.nodes == 1) return;
     storm.newcomers = newcomers;
     storm.ring_change_every = pause;
     storm.late_nodes = late_nodes;

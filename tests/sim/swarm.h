@@ -36,8 +36,7 @@ enum class Sabotage : std::uint8_t {
     two_on_one_node,          ///< two replicas of a key are on one node
     fill_unsynced,            ///< data that was copied to a node counts as there before it is synced
     prove_unequal,            ///< partitions with the same owners count as equal whatever their hashes
-    forget_protocols,         ///< a node that starts does not know any more what the others speak
-    wait_for_dead,            ///< who is given up for dead is waited for all the same
+    wait_for_dead = 25,       ///< who is given up for dead is waited for all the same
     deal_anew,                ///< a node plans by its own settings instead of the ring's
     lose_silently,            ///< the only copies of a table are given up without a word
     cancel_tables,            ///< who cancels a move takes back what was altered meanwhile

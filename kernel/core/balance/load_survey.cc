@@ -76,10 +76,7 @@ void LoadSurvey::ask(const port::Turn& turn, Then then) {
     found_.assign(1, own(turn.now.steady));
     const wire::Message request = wire::LoadRequest{wire::Ref{ref_}};
     for (const Member& member : catalogue_.ring()->members) {
-        const wire::RosterEntry* entry = members_.entry(member.node);
-        if (member.node == catalogue_.self() || entry == nullptr || !wire::is_known(request, entry->protocol_max) ||
-            members_.state(member.node) == PeerState::down)
-            continue;
+        if (member.node == catalogue_.self() || members_.state(member.node) == PeerState::down) continue;
         if (turn.effects.send(members_.peer(member.node, port::Channel::link), port::Channel::link, request))
             awaited_.insert(member.node);
     }

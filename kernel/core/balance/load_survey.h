@@ -1,6 +1,6 @@
 // Collects the load and size of each partition from all members, and answers the same request from other nodes.
 //
-// A member is left out if it is down, runs an older version or does not respond within two seconds, and the plan then
+// A member is left out if it is down or does not respond within two seconds, and the plan then
 // names it. Calls that arrive during a survey share its result. Event loop only.
 #pragma once
 

@@ -6,7 +6,6 @@
 #include "balance/cut_ring.h"
 #include "balance/node_machines.h"
 #include "balance/node_names.h"
-#include "balance/version_check.h"
 #include "base/work_of.h"
 #include "kit/text.h"
 #include "port/machine.h"
@@ -152,7 +151,7 @@ void RingMover::propose_join(const port::Turn& turn, const RingEdit& edit) {
         if (state.move.any() || !ring::same_layout(state.ring, from->ring) || state.replicator != from->replicator ||
             widest_replication(state.tables) != widest_replication(from->tables))
             return fail(Code::conflict, "another change of the ring was committed first");
-        return begin_move(state, *wanted, false);
+        return begin_move(state, *wanted);
     };
     const auto end = [this, count = edit.join.size()](const port::Turn&, const Result<void>& outcome) {
         proposing_ = false;
@@ -170,13 +169,11 @@ void RingMover::propose_join(const port::Turn& turn, const RingEdit& edit) {
 }
 
 Result<void> RingMover::move_replicas(ledger::Agreed& state, TableId table, const Replication& replication) const {
-    const VersionCheck versions(parts_.changes, parts_.members);
-    if (auto able = versions.all_can_read({}); !able) return able;
     RingEdit edit;
     edit.replication.emplace_back(table, replication);
     auto wanted = plan_ring(state, edit, parts_.partitioner, parts_.replicators);
     if (!wanted) return wanted.error();
-    return begin_move(state, *wanted, versions.may_overtake(edit));
+    return begin_move(state, *wanted);
 }
 
 MoveProgress RingMover::progress() const {

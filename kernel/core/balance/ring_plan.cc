@@ -278,17 +278,10 @@ std::vector<Epoch> rings_being_read(const ledger::Agreed& state, bool undoes_swi
 
 }  // namespace
 
-Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool may_overtake) {
+Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted) {
     port::RingMove& move = state.move;
     if (move.plan == wanted.plan && wanted.plan != 0)
         return fail(Code::conflict, "this plan has already been committed: `ashlar cluster status` shows the progress");
-    const auto cannot_go_back = [](const port::RingSpan& span) {
-        return span.stage == port::MoveStage::switched || span.towards != port::RingSpan::wanted;
-    };
-    if (!may_overtake && std::ranges::any_of(move.spans, cannot_go_back))
-        return fail(Code::conflict,
-                    "partitions are changing owners right now, and some nodes run an older version that cannot start "
-                    "another change at the same time: try again in a few seconds, or upgrade those nodes");
     if (!wanted.replicator.empty()) name_replicators(state, wanted.usual_replicator);
     if (!move.any()) move.spans = {port::RingSpan{}};
     // A force-removal sends reads back to the old replicas until the surviving replicas have been compared again.
@@ -300,16 +293,13 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
     for (port::RingSpan& span : move.spans) {
         steps = std::max(steps, span.term);
         span.term = next;
-        if (!may_overtake)
-            span.stage = port::MoveStage::stable;
-        else if (span.stage != port::MoveStage::stable)
-            overtake(span, overtaken, !wanted.dead.empty());
+        if (span.stage != port::MoveStage::stable) overtake(span, overtaken, !wanted.dead.empty());
     }
     drop_unused(move, steps);
     // Only a force-removal may add the last ring, because the rebalancing cannot catch up while a dead node is in it.
     const bool leaves_room = wanted.dead.empty() && move.former.size() > overtaken;
     const std::size_t former_max = port::RingMove::former_max - (leaves_room ? 1 : 0);
-    if (move.former.size() > (may_overtake ? former_max : port::RingMove::former_max_before_5))
+    if (move.former.size() > former_max)
         return fail(Code::conflict,
                     kit::text("partitions are still moving from ", move.former.size() - 1,
                               " earlier rings: wait for rebalancing to catch up (`ashlar cluster status`). If it "

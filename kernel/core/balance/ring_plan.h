@@ -81,9 +81,8 @@ std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted)
 bool is_up_to_date(const ledger::Agreed& state, const RingEdit& edit, const WantedRing& wanted);
 
 /// Edits the metadata so that partitions begin to move to the target ring. A partition that already reads from new
-/// replicas finishes that earlier move first, which is possible only with `may_overtake`, meaning that all members
-/// support protocol 5. After a force-removal, the surviving replicas of all moving partitions are compared again. Fails
-/// with conflict if `may_overtake` is required but false, or if too many plans are running.
-Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool may_overtake);
+/// replicas finishes that earlier move first. After a force-removal, the surviving replicas of all moving partitions
+/// are compared again. Fails with conflict if too many plans are running.
+Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted);
 
 }  // namespace ashlar::balance

@@ -127,7 +127,7 @@ private:
     // Defined in roster_watch.cc.
     void check_roster(const port::Turn& turn);
     void find_newer_state(const port::Turn& turn, const std::vector<PeerView>& seen);
-    void warn_of_removal(const port::Turn& turn, const std::vector<PeerView>& seen);
+    void warn_of_removal(const port::Turn& turn);
     void found(const port::Turn& turn, const Founders& seen);
     void await_ring(const port::Turn& turn, const std::vector<PeerView>& seen);
     void propose_replacement(const port::Turn& turn, const std::vector<PeerView>& seen);

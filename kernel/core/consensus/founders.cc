@@ -58,19 +58,6 @@ std::string namesakes(const std::vector<PeerView>& sightings) {
     return out;
 }
 
-/// If any initial node sets node.machine, returns the initial nodes whose release is too old to support that.
-std::vector<std::string> too_old(const std::vector<PeerView>& sightings) {
-    constexpr std::uint8_t protocol_of_machines = 11;
-    std::vector<std::string> out;
-    bool has_machines = false;
-    for (const PeerView& seen : sightings) {
-        if (!counts(seen)) continue;
-        has_machines = has_machines || !seen.entry->machine.empty();
-        if (seen.entry->protocol_max < protocol_of_machines) out.push_back(called(*seen.entry));
-    }
-    return has_machines ? out : std::vector<std::string>();
-}
-
 }  // namespace
 
 Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t expect) {
@@ -104,12 +91,8 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
     if (out.formed.value != 0) return out;
     const std::vector<std::string> odd = at_odds(sightings, expect);
     const std::string shared = namesakes(sightings);
-    const std::vector<std::string> older = too_old(sightings);
-    out.ready = out.complete && all_well && apart.empty() && odd.empty() && shared.empty() && older.empty();
-    if (!older.empty()) {
-        out.problem = kit::text("cannot form the cluster: some nodes set node.machine, which the version on ",
-                                listed(older), " does not support; upgrade those nodes");
-    } else if (!odd.empty()) {
+    out.ready = out.complete && all_well && apart.empty() && odd.empty() && shared.empty();
+    if (!odd.empty()) {
         out.problem = kit::text(
             "cannot form the cluster: ", listed(odd), ", but this node expects ", expect,
             ". Set cluster.initial_size to the same value on every node, and restart the nodes that you change");

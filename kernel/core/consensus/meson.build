@@ -1,4 +1,4 @@
 kernel_sources += files(
-  'acceptor.cc', 'ballot_round.cc', 'compact_state.cc', 'consensus.cc', 'founders.cc', 'node_replacement.cc',
+  'acceptor.cc', 'ballot_round.cc', 'consensus.cc', 'founders.cc', 'node_replacement.cc',
   'proposer.cc', 'recovery.cc', 'roster_watch.cc', 'state_exchange.cc',
 )

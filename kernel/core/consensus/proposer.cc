@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "consensus/acceptor.h"
-#include "consensus/compact_state.h"
 #include "consensus/recovery.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
@@ -102,31 +101,10 @@ Result<bool> Proposer::set_out() {
     if (voted && recovery_in(state.agreed, state.vote.value)) at_.pending = state.vote.value;
     // The edit is called once for each epoch: a value that may have votes must stay the same over all ballots.
     if (kind == Proposal::Kind::finish || !at_.own.empty()) return true;
-    const auto recovers = needs_recovery();
-    if (!recovers) return recovers.error();
-    at_.recovers = *recovers;
+    at_.recovers = leaves_no_majority(at_.voters, at_.proposal.dead);
     at_.stamp = parts_.random.next();
     if (auto made = make_value(state.agreed); !made) return made.error();
     return true;
-}
-
-/// Exactly half of the voters can also go on without recording a recovery, which nodes before 0.10.0 cannot read.
-Result<bool> Proposer::needs_recovery() const {
-    const ledger::State& state = parts_.changes.state();
-    const std::vector<NodeId>& dead = at_.proposal.dead;
-    if (!leaves_no_majority(at_.voters, dead)) return false;
-    std::vector<NodeId> older;
-    for (const Member& member : state.agreed.members())
-        if (!std::ranges::binary_search(state.agreed.move.dead, member.node) &&
-            !reads_newest_format(state, parts_.cluster_view, member.node))
-            older.push_back(member.node);
-    older = survivors_of(std::move(older), dead);
-    if (older.empty()) return true;
-    if (survivors_of(at_.voters, dead).size() * 2 == at_.voters.size()) return false;
-    return fail(Code::unsupported,
-                "recovery from a lost majority requires version 0.10.0 or later; upgrade these "
-                "nodes first: " +
-                    parts_.cluster_view.names(older));
 }
 
 /// Applies the edit to `base`, which is the held state or, in a recovery, a value that a survivor has accepted.
@@ -135,15 +113,8 @@ Result<void> Proposer::make_value(const ledger::Agreed& base) {
     ledger::Agreed next = base;
     if (auto done = at_.proposal.edit(next); !done) return done;
     Epoch epoch = at_.epoch;
-    if (at_.recovers) {
-        epoch = record_recovery(state.agreed, at_.proposal.dead, parts_.leap, next);
-        for (const Member& member : next.ring.members)
-            if (state.agreed.member(member.node) == nullptr &&
-                !reads_newest_format(state, parts_.cluster_view, member.node))
-                return fail(Code::unsupported, parts_.cluster_view.name(member.node) +
-                                                   " must run version 0.10.0 or later to join a recovered cluster");
-    }
-    next.is_compact = should_be_compact(state, next, parts_.cluster_view, parts_.compact_from);
+    if (at_.recovers) epoch = record_recovery(state.agreed, at_.proposal.dead, parts_.leap, next);
+    next.is_compact = next.ring.members.size() * next.ring.claims.size() >= parts_.compact_from;
     ledger::follow(base, epoch, next, parts_.is_serial);
     next.stamp = at_.stamp;
     Bytes value = ledger::encode_agreed(next);

@@ -105,7 +105,6 @@ private:
     void give_up_late(const port::Turn& turn);
     void attempt(const port::Turn& turn);
     Result<bool> set_out();
-    Result<bool> needs_recovery() const;
     Result<void> make_value(const ledger::Agreed& base);
     std::vector<NodeId> left_out() const;
     Result<void> choose_value();

@@ -67,29 +67,17 @@ void Consensus::find_newer_state(const port::Turn& turn, const std::vector<PeerV
     }
 }
 
-void Consensus::warn_of_removal(const port::Turn& turn, const std::vector<PeerView>& seen) {
+void Consensus::warn_of_removal(const port::Turn& turn) {
     const ledger::Agreed& held = state().agreed;
     const Duration looks = parts_.rules.tick + parts_.rules.tick;
     if (held.has_lost(state().node)) return report_problem(turn, looks, std::string(lost_node_words));
     if (held.epoch().value != 0 && held.member(state().node) == nullptr)
-        return report_problem(
+        report_problem(
             turn, looks,
             kit::text("this node has been removed from the cluster, or was replaced while it was down (epoch ",
                       held.epoch().value,
                       "). It owns no partitions, its data is unused, and it only forwards requests. To rejoin, "
                       "restart it with an empty data directory"));
-    if (held.recoveries.empty()) return;
-    std::vector<NodeId> unaware;
-    for (const PeerView& peer : seen)
-        if (peer.state != PeerState::down && peer.entry->protocol_max < wire::protocol_of_decisions &&
-            held.has_lost(peer.entry->node))
-            unaware.push_back(peer.entry->node);
-    if (!unaware.empty())
-        report_problem(
-            turn, looks,
-            "force-removed nodes are running a version that cannot learn of their removal, so they may serve outdated "
-            "data to clients that connect to them. Stop these nodes: " +
-                parts_.cluster_view.names(unaware));
 }
 
 void Consensus::check_roster(const port::Turn& turn) {
@@ -97,7 +85,7 @@ void Consensus::check_roster(const port::Turn& turn) {
     if (parts_.cluster_view.self().epoch != held.epoch()) parts_.cluster_view.self().epoch = held.epoch();
     const std::vector<PeerView> seen = parts_.cluster_view.all();
     find_newer_state(turn, seen);
-    warn_of_removal(turn, seen);
+    warn_of_removal(turn);
     founders_.clear();
     if (held.epoch().value == 0 && parts_.rules.joins)
         await_ring(turn, seen);
@@ -119,9 +107,7 @@ void Consensus::propose_replacement(const port::Turn& turn, const std::vector<Pe
     if (!has_turn(turn.now.steady, replacement_.since + parts_.rules.replace_dead_node_after) || !proposer_.idle())
         return;
     replacement_.since = turn.now.steady;
-    const std::uint8_t needed =
-        std::max(ledger::protocol_of(state().agreed),
-                 state().keeps_request_records ? ledger::protocol_of_request_records : std::uint8_t{0});
+    const std::uint8_t needed = ledger::protocol_of(state().agreed);
     for (const PeerView& peer : seen)
         if (peer.entry->node == now->now.node && peer.entry->protocol_max < needed)
             return parts_.log.write(

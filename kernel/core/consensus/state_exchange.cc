@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "consensus/acceptor.h"
-#include "consensus/compact_state.h"
 #include "consensus/consensus.h"
 #include "kit/text.h"
 #include "wire/codec.h"
@@ -104,8 +103,7 @@ void Consensus::announce_decision(const port::Turn& turn, const ledger::Agreed& 
         for (const Member& member : state->members()) all.insert(member.node);
     all.erase(state().node);
     for (const NodeId node : all) {
-        if (std::ranges::binary_search(decision.offered, node) &&
-            parts_.cluster_view.peer(node).protocol >= wire::protocol_of_decisions)
+        if (std::ranges::binary_search(decision.offered, node))
             send_to_peer(turn, node, wire::Decided{Epoch{before.epoch().value + 1}, decision.ballot});
         else if (is_owed_.insert(node).second)
             owed_.push_back(node);
@@ -137,7 +135,6 @@ void Consensus::send_states(const port::Turn& turn) {
         const NodeId node = owed_.front();
         owed_.pop_front();
         is_owed_.erase(node);
-        if (state().agreed.has_lost(node) && !reads_newest_format(state(), parts_.cluster_view, node)) continue;
         send_to_peer(turn, node, wire::PushState{state().agreed.epoch(), encoded_state()});
     }
 }

@@ -19,17 +19,17 @@
 #include "ledger/agreed_move.h"
 #include "ledger/compact_ring.h"
 #include "ledger/fields.h"
+#include "wire/roster_entry.h"
 
 namespace ashlar::ledger {
 namespace {
 
 struct Format {
     std::uint64_t number;
-    std::uint8_t protocol;  ///< The first protocol whose nodes can read the format.
+    std::uint8_t protocol = wire::protocol_min;  ///< The first supported protocol whose nodes can read the format.
 };
 /// From 300 on, each format has all the fields of the earlier ones.
-constexpr Format formats[] = {{1, 1},    {200, 4},   {300, 5},   {400, 6},   {500, 7},  {700, 10},
-                              {800, 11}, {1000, 13}, {1100, 14}, {1200, 15}, {1500, 17}};
+constexpr Format formats[] = {{1}, {200}, {300}, {400}, {500}, {700}, {800}, {1000}, {1100}, {1200}, {1500}};
 constexpr std::uint64_t format_newest = std::end(formats)[-1].number;
 
 /// Checks that each setting belongs to a format listed above, so that older nodes are never asked to read a new one.

@@ -67,7 +67,7 @@ struct Agreed {
     // The next two fields are 0 unless some table is serial.
     Epoch owned_since;       ///< Since this epoch, the keys of serial tables have had their current replicas.
     WallTime purged_before;  ///< Serial tables may purge tombstones up to this time. New writes get later times.
-    /// Whether the metadata is so large that it uses the compact format 1000 (consensus/compact_state.h).
+    /// Whether the metadata is so large that it uses the compact format 1000.
     bool is_compact = false;
     std::vector<Recovery> recoveries;  ///< All recoveries from a lost majority, oldest first.
     Departures departures;
@@ -112,7 +112,7 @@ using SerialTest = std::function<bool(const port::Table&)>;
 void follow(const Agreed& before, Epoch epoch, Agreed& next, const SerialTest& is_serial = {});
 /// Returns the oldest format that can represent this metadata.
 std::uint64_t format_of(const Agreed& agreed);
-/// Returns the oldest protocol whose nodes can read the result of encode_agreed().
+/// Returns the oldest supported protocol whose nodes can read the result of encode_agreed().
 std::uint8_t protocol_of(const Agreed& agreed);
 Bytes encode_agreed(const Agreed& agreed);
 /// Fails with corrupt if the bytes are damaged or not canonical, or if a claim's owner is not a member.

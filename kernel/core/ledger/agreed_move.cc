@@ -34,7 +34,8 @@ bool spans_hold(const port::RingMove& move, Epoch epoch) {
 }  // namespace
 
 bool is_overtaken(const port::RingMove& move) {
-    return move.former.size() > port::RingMove::former_max_before_5 ||
+    constexpr std::size_t former_max_in_format_200 = 3;
+    return move.former.size() > former_max_in_format_200 ||
            std::ranges::any_of(move.spans,
                                [](const port::RingSpan& span) { return span.towards != port::RingSpan::wanted; });
 }

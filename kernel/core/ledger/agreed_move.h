@@ -6,7 +6,7 @@
 
 namespace ashlar::ledger {
 
-/// Whether the rebalancing needs protocol 5, because it has too many earlier rings or moves data to an earlier ring.
+/// Whether the rebalancing needs format 300, because it has too many earlier rings or moves data to an earlier ring.
 bool is_overtaken(const port::RingMove& move);
 /// Encodes a rebalancing. With `as_differences`, earlier rings may be written as differences from the target ring.
 void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, bool overtaken, bool as_differences);

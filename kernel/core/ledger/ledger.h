@@ -43,9 +43,6 @@ struct Gap {
     bool operator==(const Gap&) const = default;
 };
 
-/// Nodes that speak it read entries with request records (tables/request_records.h).
-inline constexpr std::uint8_t protocol_of_request_records = 10;
-
 /// Everything remembered.
 struct State {
     std::string cluster;  ///< cluster.name; another one is refused
@@ -71,7 +68,7 @@ struct State {
     base::TokenRanges gaps;            ///< what this node owns and cannot answer for, in all tables
     std::vector<Gap> table_gaps;       ///< the same in some tables, each list of tables once
     std::uint32_t times_marked = 0;    ///< how often a gap was opened
-    /// All members have read request records at one time, so entries may have them: older releases must not start here.
+    /// The node has had other members, so its entries may contain request records (tables/request_records.h).
     bool keeps_request_records = false;
     /// No leader of a serial table was promised a higher round (features/serial/promises.h).
     std::uint64_t round_lease = 0;

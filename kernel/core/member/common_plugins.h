@@ -3,7 +3,7 @@
 // Only the plugins in use are compared, and only by their data format. A plugin can therefore be added, upgraded within
 // its format and removed one node at a time. A conflict resolver records its format in the entries that it stores. For
 // other plugins the format is the major version. Nodes gossip their plugin list as "KIND NAME VERSION; KIND ..."
-// (RosterEntry::parts). Releases up to 0.6.0 compare that whole text, so it must not change. These functions are pure.
+// (RosterEntry::parts). These functions are pure.
 #pragma once
 
 #include <map>

@@ -116,8 +116,6 @@ CompatibilityCheck::Answer CompatibilityCheck::judge(const wire::RosterEntry& ou
     const bool is_known = found != refused_.end() && found->second.why == why;
     Refusal& refusal = refused_[theirs.node];
     if (by_itself) refusal.heard = now;
-    refusal.at = theirs.background_at;
-    refusal.protocol = std::max(ours.protocol_min, std::min(ours.protocol_max, theirs.protocol_max));
     if (is_known) return Answer::refused;
     refusal.why = why;
     auto line = said_.say(kit::hex16(theirs.node.value),
@@ -130,12 +128,6 @@ CompatibilityCheck::Answer CompatibilityCheck::judge(const wire::RosterEntry& ou
 bool CompatibilityCheck::refuses_since(NodeId node, Instant since) const {
     const auto found = refused_.find(node);
     return found != refused_.end() && found->second.heard >= since;
-}
-
-std::uint8_t CompatibilityCheck::protocol_at(View address) const {
-    for (const auto& [node, refusal] : refused_)
-        if (refusal.at == address) return refusal.protocol;
-    return wire::protocol_min;
 }
 
 std::map<NodeId, std::string> CompatibilityCheck::refused(Instant since) const {

@@ -56,10 +56,6 @@ public:
     bool refuses_since(NodeId node, Instant since) const;
     /// Returns the incompatible nodes that have contacted this node directly since `since`, each with the reason.
     std::map<NodeId, std::string> refused(Instant since) const;
-    /// Returns the protocol version to use for an address that belongs to no member. This is normally the oldest
-    /// version. A node that was refused as incompatible gets the newest version that both nodes speak, because it needs
-    /// the newer fields to find out why it was refused.
-    std::uint8_t protocol_at(View address) const;
     /// Describes the most recent refusal. The text is empty if there has been none.
     const std::string& newest_refusal() const { return newest_refusal_; }
     const std::string& newest_refused_name() const { return newest_refused_name_; }
@@ -69,8 +65,7 @@ private:
     Meter::Counter& refusals_;
     Meter::Counter& malformed_;
     struct Refusal {
-        std::string why, at;
-        std::uint8_t protocol = wire::protocol_min;
+        std::string why;
         Instant heard{std::numeric_limits<std::int64_t>::min()};  ///< When the node last gossiped to this one.
     };
     std::map<NodeId, Refusal> refused_;

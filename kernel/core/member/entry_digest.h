@@ -1,4 +1,4 @@
-// Gossip for small clusters and for peers before protocol 13, in which every heartbeat resends the node's whole entry.
+// Gossip for small clusters, in which every heartbeat resends the node's whole entry.
 // A digest lists one *mark* (ID, incarnation and heartbeat) per node. The limits here also apply to heartbeat_digest.h.
 //
 // Messages stay below 64 KiB. Each begins at a random place in the membership list, so entries that do not fit are sent

@@ -151,32 +151,29 @@ void Members::Impl::round(const port::Turn& turn) {
 
 void Members::Impl::beat(const port::Turn& turn) {
     roster.self.wall = turn.now.wall;
-    news.beat(roster.self, spreads_all());
+    news.beat(roster.self, !is_large());
 }
 
 std::vector<NodeId> Members::Impl::partners(std::size_t count) {
-    return spreads_all() ? choose_anywhere(roster, count, random) : choose_nearby(roster, count, random);
+    return is_large() ? choose_nearby(roster, count, random) : choose_anywhere(roster, count, random);
 }
 
 void Members::Impl::gossip(const port::Turn& turn, const std::vector<NodeId>& nodes, const std::vector<View>& seeds) {
-    if (!spreads_all()) news.observe(roster.self);
+    if (is_large()) news.observe(roster.self);
+    if (nodes.empty() && seeds.empty()) return;
     // This node's own entry goes first, so that a peer that does not know it yet learns where to answer.
     const wire::Message own = wire::GossipDelta{{roster.self}, {}};
-    std::optional<wire::Message> of_entries, of_heartbeats;
-    const auto digest_for = [&](bool takes_heartbeats) -> const wire::Message& {
-        if (takes_heartbeats && !of_heartbeats) of_heartbeats = wire::GossipDigest{{}, heartbeat_digest(roster)};
-        if (!takes_heartbeats && !of_entries) of_entries = entry_digest(roster, random);
-        return takes_heartbeats ? *of_heartbeats : *of_entries;
-    };
+    const wire::Message digest =
+        is_large() ? wire::GossipDigest{{}, heartbeat_digest(roster)} : entry_digest(roster, random);
     for (NodeId node : nodes) {
         send_to_peer(turn, node, own);
-        send_to_peer(turn, node, digest_for(is_large() && !kit::existing(roster.find(node), in_roster).is_older));
+        send_to_peer(turn, node, digest);
     }
     for (View address : seeds) {
-        const port::Peer seed{NodeId{}, address, compatibility.protocol_at(address)};
+        const port::Peer seed{NodeId{}, address};
         turn.effects.send(seed, port::Channel::background, own);
         // In a large cluster a seed gets no digest, because this node's entry is enough for two clusters to meet.
-        if (spreads_all()) turn.effects.send(seed, port::Channel::background, digest_for(false));
+        if (!is_large()) turn.effects.send(seed, port::Channel::background, digest);
     }
 }
 
@@ -192,7 +189,7 @@ void Members::Impl::recheck_clocks(const port::Turn& turn) {
 void Members::Impl::report(const port::Turn& turn, NodeId to) {
     beat(turn);
     send_to_peer(turn, to, wire::GossipDelta{{roster.self}, {}});
-    if (spreads_all()) return;
+    if (!is_large()) return;
     schedule.report_to = to;
     schedule.report_until = schedule.rounds + report_repeats;
 }

@@ -70,12 +70,8 @@ struct Members::Impl {
     void detect_pause(Instant now);
     bool lenient(Instant now) const { return now < schedule.lenient_until; }
     Duration rounds(std::int64_t count) const { return Duration{rules.gossip_interval.us * count}; }
-    bool is_large() const {
-        return roster.peers.size() + 1 >= rules.large_from &&
-               roster.self.protocol_max >= wire::protocol_of_heartbeat_marks;
-    }
-    /// Whether every heartbeat is gossiped with the node's full entry, as small clusters and older peers require.
-    bool spreads_all() const { return !is_large() || has_older_peer; }
+    /// A small cluster gossips every heartbeat with the node's full entry, and a large one gossips heartbeats alone.
+    bool is_large() const { return roster.peers.size() + 1 >= rules.large_from; }
     void tick(const port::Turn& turn);
     void round(const port::Turn& turn);
     void beat(const port::Turn& turn);
@@ -150,7 +146,6 @@ struct Members::Impl {
     OwnNews news;
     PeerClocks clocks{rules.clock_skew};
     UnmetSeeds unmet_seeds;
-    bool has_older_peer = false;  ///< Some peer that is not down is too old to read heartbeats from a digest.
     Schedule schedule;
     DuplicateNode duplicate;
     /// For each peer, a later incarnation of this node that it reports. Stays empty if Rules::is_confirmed is set.

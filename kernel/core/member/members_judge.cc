@@ -31,9 +31,7 @@ void Members::Impl::judge(Instant now) {
     std::vector<Peer*> judged;
     std::uint64_t turn = schedule.ticks;
     bool has_accusations = false;
-    has_older_peer = false;
     for (Peer& peer : roster.peers) {
-        has_older_peer = has_older_peer || (peer.is_older && peer.state != PeerState::down);
         has_accusations = has_accusations || peer.accuses || peer.is_accused;
         const bool is_calm =
             peer.state == PeerState::alive && peer.proven && !peer.is_stirred && peer.advanced.us > calm_from.us;

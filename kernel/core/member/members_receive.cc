@@ -26,7 +26,7 @@ bool Members::Impl::hear(const port::Turn& turn, const wire::Sender& from, const
     const Instant now = turn.now.steady;
     roster.self.wall = turn.now.wall;
     detect_pause(now);
-    if (!spreads_all()) news.observe(roster.self);
+    if (is_large()) news.observe(roster.self);
     if (from.node == NodeId{}) return true;
     if (from.node == roster.self.node) {
         if (delta) hear_duplicate(turn, from, *delta);
@@ -138,9 +138,8 @@ void Members::Impl::merge_entry(const port::Turn& turn, const wire::Sender& from
         case CompatibilityCheck::Answer::refused_aloud:
             // Send this node's entry back, so that the refused node can log the reason too.
             if (entry.node == from.node)
-                turn.effects.send(
-                    port::Peer{entry.node, entry.background_at, compatibility.protocol_at(entry.background_at)},
-                    port::Channel::background, wire::GossipDelta{{roster.self}, {}});
+                turn.effects.send(port::Peer{entry.node, entry.background_at}, port::Channel::background,
+                                  wire::GossipDelta{{roster.self}, {}});
             return;
     }
     const Roster::UpdateResult merged = roster.merge(entry, own ? Source::own : Source::anothers, now);

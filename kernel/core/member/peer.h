@@ -54,7 +54,6 @@ struct Peer {
     bool is_stirred : 1 = false;    ///< Evidence other than a heartbeat has arrived since `state` was computed.
     bool accuses : 1 = false;       ///< The peer's entry reports some node as failed.
     bool is_accused : 1 = false;    ///< Some live node reports this peer as failed.
-    bool is_older : 1 = false;      ///< The peer's protocol is too old to read heartbeats from a digest.
     bool is_refused : 1 = false;    ///< The peer's latest entry was refused as incompatible.
     bool clock_is_off : 1 = false;  ///< The peer's clock has been logged as wrong.
 

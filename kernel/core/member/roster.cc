@@ -11,13 +11,10 @@ namespace {
 
 /// An entry that arrived in an older protocol lacks the newer fields, so their known values are kept.
 void keep_omitted_fields(const wire::RosterEntry& known, wire::RosterEntry& newer) {
-    if (newer.epoch.value == 0 && newer.join == wire::JoinMode::unset) newer.join = known.join;
-    if (newer.settings.empty()) newer.settings = known.settings;
-    if (newer.protocol_max >= 8 && newer.http_at.empty()) newer.http_at = known.http_at;
-    if (newer.protocol_max >= 13 && newer.admin_at.empty()) newer.admin_at = known.admin_at;
+    if (newer.http_at.empty()) newer.http_at = known.http_at;
+    if (newer.admin_at.empty()) newer.admin_at = known.admin_at;
     // The formats are kept only within an incarnation, because a restart may have changed the node's plugins.
-    if (newer.protocol_max >= 9 && newer.formats.empty() && newer.incarnation == known.incarnation)
-        newer.formats = known.formats;
+    if (newer.formats.empty() && newer.incarnation == known.incarnation) newer.formats = known.formats;
     if (newer.machine.empty() && newer.incarnation == known.incarnation) {
         newer.machine = known.machine;
         newer.machine_nodes = known.machine_nodes;
@@ -39,7 +36,6 @@ void store_entry(Peer& peer, const wire::RosterEntry& entry, bool continues, Ins
     peer.record->taken = now;
     peer.incarnation = entry.incarnation;
     peer.accuses = !entry.accuses.empty();
-    peer.is_older = entry.protocol_max < wire::protocol_of_heartbeat_marks;
     if (!continues || entry.heartbeat > peer.heartbeat) {
         peer.heartbeat = entry.heartbeat;
         peer.news = version_of(entry);

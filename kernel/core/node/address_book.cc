@@ -33,8 +33,6 @@ bool AddressBook::hear(const port::Turn& turn, const wire::Sender& from, const w
 std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
     std::vector<ledger::Address> out;
     const std::vector<ledger::Address>& held = changes_.state().addresses;
-    bool all_read_lives = true, all_read_protocols = true;
-    const bool has_protocols = std::ranges::any_of(held, [](const auto& a) { return a.protocol != 0; });
     for (const Member& member : ring.members) {
         if (member.node == changes_.state().node) continue;
         const wire::RosterEntry* entry = members_.entry(member.node);
@@ -46,16 +44,9 @@ std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
                                                  entry->counters, entry->protocol_max});
             // The recorded incarnation of a member never decreases.
             if (old != held.end() && old->life > now.life) now.life = old->life, now.counters = old->counters;
-            continue;
+        } else if (old != held.end()) {
+            out.push_back(*old);
         }
-        if (old != held.end()) out.push_back(*old);
-        all_read_lives = all_read_lives && old != held.end() && old->life != 0;
-        // A member that gossip does not know yet is no obstacle: its protocol version was checked when it was added.
-        all_read_protocols = all_read_protocols && has_protocols;
-    }
-    for (ledger::Address& address : out) {
-        if (!all_read_lives) address.life = address.counters = 0;
-        if (!all_read_protocols) address.protocol = 0;
     }
     return out;
 }
@@ -68,8 +59,7 @@ void AddressBook::send_noted_incarnations(const port::Turn& turn) const {
             turn.effects.send(members_.peer(noted.node, port::Channel::background), port::Channel::background, message);
         };
         if (entry->incarnation != noted.life) tell(wire::GossipDigest{{encode_note(noted)}});
-        const bool differs = entry->counters != noted.counters || entry->incarnation < noted.life;
-        if (differs && entry->protocol_max >= protocol_of_noted_leases)
+        if (entry->counters != noted.counters || entry->incarnation < noted.life)
             tell(noted_lease(noted, last_contact(noted.node)));
     }
 }
@@ -87,16 +77,13 @@ void AddressBook::pump(const port::Turn& turn, const Ring& ring) {
         if (const wire::RosterEntry* entry = members_.entry(address.node); entry && entry->incarnation == address.life)
             heard_.insert(address.node);
     std::erase_if(start_.unheard, [&](NodeId node) { return heard_.contains(node) || ring.member(node) == nullptr; });
-    const bool all_read_records =
-        !now.empty() && now.size() + 1 >= ring.members.size() &&
-        std::ranges::all_of(now, [](const auto& a) { return a.protocol >= ledger::protocol_of_request_records; }) &&
-        members_.self().protocol_max >= ledger::protocol_of_request_records;
-    if (now == changes_.state().addresses && (!all_read_records || changes_.state().keeps_request_records)) return;
+    const bool keeps_records = changes_.state().keeps_request_records || !now.empty();
+    if (now == changes_.state().addresses && keeps_records == changes_.state().keeps_request_records) return;
     asked_ = true;
     changes_.ask(
         turn,
-        [now = std::move(now), all_read_records](ledger::State& state) {
-            state.keeps_request_records = state.keeps_request_records || all_read_records;
+        [now = std::move(now), keeps_records](ledger::State& state) {
+            state.keeps_request_records = keeps_records;
             state.addresses = now;
             return Result<void>{};
         },

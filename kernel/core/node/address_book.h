@@ -3,7 +3,7 @@
 // After a restart, the node contacts these addresses like seeds, so members find each other even if every seed is gone.
 // The records also tell a starting member whether its disk is an outdated copy (disk_verdict.h). The file is
 // written when an address, incarnation or protocol changes, and for new leases at most six times per tombstone grace
-// period. Incarnations and protocols are recorded only once every member can read that file format. Event loop only.
+// period. Event loop only.
 #pragma once
 
 #include <set>

@@ -125,7 +125,6 @@ consensus::Edit Node::Components::readable(consensus::Edit edit) {
     return [this, edit = std::move(edit)](ledger::Agreed& state) -> Result<void> {
         const ledger::Agreed before = state;
         if (auto edited = edit(state); !edited) return edited;
-        if (auto read = check_reads_records(changes.state(), state, members); !read) return read;
         if (auto read = check_readable(before, state, members, changes.state().addresses); !read) return read;
         return check_resolvers(before, state, members);
     };

@@ -11,8 +11,4 @@ namespace ashlar::node {
 Result<void> check_readable(const ledger::Agreed& before, const ledger::Agreed& next, const member::Members& members,
                             const std::vector<ledger::Address>& noted);
 
-/// Fails with unsupported if stored entries may contain request IDs, and `next` adds a node too old to read them.
-Result<void> check_reads_records(const ledger::State& state, const ledger::Agreed& next,
-                                 const member::Members& members);
-
 }  // namespace ashlar::node

@@ -1,8 +1,7 @@
 // What the other members remember of a node, from which it learns at its start whether its disk is an outdated copy.
 //
 // A starting node asks by sending its gossip entry without an incarnation (identity_check.h). Members answer with the
-// entry that they hold in memory or on disk, even while they are starting. Older releases answer too, because they take
-// the question for gossip with an outdated incarnation, and correct it.
+// entry that they hold in memory or on disk, even while they are starting.
 #pragma once
 
 #include <string>
@@ -54,8 +53,6 @@ const wire::RosterEntry* asks_for_its_past(const wire::Sender& from, const wire:
 /// that is sent instead, as a note (member_report.h). This node's own entry, `self`, is included to report its clock.
 wire::Message remembered(const ledger::State& state, const wire::RosterEntry* known, const wire::RosterEntry& asker,
                          const wire::RosterEntry& self, WallTime last_contact);
-/// The first protocol version in which a running node understands the message that noted_lease() builds.
-inline constexpr std::uint8_t protocol_of_noted_leases = 15;
 /// Builds the message that tells a member which incarnation and counter lease this node has stored for it.
 wire::Message noted_lease(const ledger::Address& noted, WallTime last_contact);
 /// Formats an incarnation. For example, "2.5" is start 5 of incarnation 2.

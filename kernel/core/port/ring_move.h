@@ -48,8 +48,6 @@ struct RingSpan {
 
 struct RingMove {
     static constexpr std::size_t former_max = 8;
-    /// Nodes older than protocol 5 can read at most this many former rings, and only spans that move to `wanted`.
-    static constexpr std::size_t former_max_before_5 = 3;
 
     std::vector<FormerRing> former;  ///< Oldest first. If it is empty, nothing moves and all fields are empty.
     std::vector<RingSpan> spans;     ///< Sorted. The first span begins at token 0.

@@ -10,12 +10,13 @@
 
 namespace ashlar::tables {
 
-/// Returns the newest protocol that the node spoke when it was last heard from, or 0 if that is unknown.
+/// Returns the newest protocol that the node is known to speak. That is at least wire::protocol_min, even if the node
+/// was never heard from or an earlier release stored an older protocol for it, because it cannot return with less.
 inline std::uint8_t spoken_protocol(NodeId node, const member::Members& members,
                                     const std::vector<ledger::Address>& noted) {
     if (const wire::RosterEntry* entry = members.entry(node)) return entry->protocol_max;
     const auto found = std::ranges::find(noted, node, &ledger::Address::node);
-    return found == noted.end() ? std::uint8_t{0} : found->protocol;
+    return found == noted.end() ? wire::protocol_min : std::max(found->protocol, wire::protocol_min);
 }
 
 }  // namespace ashlar::tables

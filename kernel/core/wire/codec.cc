@@ -18,49 +18,17 @@ struct CoreType {
 
 /// The wire number and name of each alternative of Message, in order. Modules use the numbers that are skipped.
 constexpr CoreType core_types[] = {
-    {0, "greeting", 0},
-    {1, "read_request"},
-    {2, "read_response"},
-    {3, "write_request"},
-    {4, "write_response"},
-    {5, "scan_request"},
-    {6, "scan_response"},
-    {7, "forward_request"},
-    {8, "forward_response"},
-    {9, "gossip_digest", 0},
-    {10, "gossip_delta", 0},
-    {11, "probe"},
-    {12, "probe_response"},
-    {13, "prepare"},
-    {14, "promise"},
-    {15, "accept"},
-    {16, "accepted"},
-    {17, "state_request"},
-    {18, "push_state"},
-    {19, "push_hint"},
-    {20, "hint_ack"},
-    {23, "relay_request"},
-    {24, "hash_request"},
-    {25, "hash_response"},
-    {26, "fetch_request"},
-    {27, "fetch_response"},
-    {28, "push_entries"},
-    {29, "entries_ack"},
-    {30, "sync_result"},
-    {31, "forward_ready"},
-    {32, "forward_start"},
-    {33, "load_request"},
-    {34, "load_response"},
-    {35, "group_request"},
-    {36, "group_response"},
-    {37, "group_result"},
-    {38, "hints_request"},
-    {39, "hints_response"},
-    {40, "rights_request", 10},
-    {41, "rights_response", 10},
-    {47, "decided", 13},
-    {52, "clear_request", 13},
-    {53, "clear_response", 13},
+    {0, "greeting", 0},      {1, "read_request"},     {2, "read_response"},    {3, "write_request"},
+    {4, "write_response"},   {5, "scan_request"},     {6, "scan_response"},    {7, "forward_request"},
+    {8, "forward_response"}, {9, "gossip_digest", 0}, {10, "gossip_delta", 0}, {11, "probe"},
+    {12, "probe_response"},  {13, "prepare"},         {14, "promise"},         {15, "accept"},
+    {16, "accepted"},        {17, "state_request"},   {18, "push_state"},      {19, "push_hint"},
+    {20, "hint_ack"},        {23, "relay_request"},   {24, "hash_request"},    {25, "hash_response"},
+    {26, "fetch_request"},   {27, "fetch_response"},  {28, "push_entries"},    {29, "entries_ack"},
+    {30, "sync_result"},     {31, "forward_ready"},   {32, "forward_start"},   {33, "load_request"},
+    {34, "load_response"},   {35, "group_request"},   {36, "group_response"},  {37, "group_result"},
+    {38, "hints_request"},   {39, "hints_response"},  {40, "rights_request"},  {41, "rights_response"},
+    {47, "decided"},         {52, "clear_request"},   {53, "clear_response"},
 };
 constexpr std::size_t core_count = std::size(core_types);
 static_assert(core_count + 1 == std::variant_size_v<Message>);
@@ -113,8 +81,7 @@ bool is_known_kind(std::uint8_t kind, std::uint8_t protocol) {
 
 bool is_known(const Message& message, std::uint8_t protocol) {
     const auto* outer = std::get_if<ModuleMessage>(&message);
-    if (outer == nullptr) return protocol >= core_types[message.index()].since;
-    return protocol >= outer->type_of_body->since && outer->type_of_body->codec.fits(outer->body, protocol);
+    return protocol >= (outer != nullptr ? outer->type_of_body->since : core_types[message.index()].since);
 }
 
 std::size_t encoded_bytes(const Message& message, std::uint8_t protocol) {

@@ -23,7 +23,8 @@ inline constexpr std::size_t onward_max = 256;
 inline constexpr std::size_t plugins_max = 256;
 
 /// Whether a protocol has a message with this number. Protocols below protocol_min have only greetings and gossip.
-/// These are still decoded to identify outdated nodes, because releases up to 0.6.0 first send them in protocol 1.
+/// Every release sends those in its oldest protocol until it knows the receiver, which is protocol 6 for 0.15.0 and
+/// 0.16.0. They also identify a node that is too old, so that it is reported as rejected rather than as down.
 bool is_known_kind(std::uint8_t kind, std::uint8_t protocol);
 bool is_known(const Message& message, std::uint8_t protocol);
 /// Returns the number of bytes that encode() will append.

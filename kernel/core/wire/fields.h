@@ -25,7 +25,6 @@ template <class Io, class F>
 }
 template <class Io, class W>
 void waited_fields(Io& io, W& waited) {
-    if (!io.speaks(protocol_of_waits)) return io.lacks(waited);
     io.choice(waited.longest.cause, WaitCause::unknown);
     if (waited.longest.cause == WaitCause::none) return io.lacks(waited);
     io.number(waited.longest.node.value);
@@ -46,10 +45,10 @@ void table_bytes_fields(Io& io, L& tables) {
     });
 }
 
-/// Builds the MessageType with which a module initialises its message's static member `type`. If some contents of M
-/// need a newer protocol than `since`, M must also have a method `bool fits(std::uint8_t protocol) const`.
+/// Builds the MessageType with which a module initialises its message's static member `type`. `since` is the first
+/// protocol that has the message.
 template <class M>
-MessageType describe(std::uint8_t number, const char* name, std::uint8_t since) {
+MessageType describe(std::uint8_t number, const char* name, std::uint8_t since = protocol_min) {
     constexpr const M* tag = nullptr;
     return {number,
             name,
@@ -59,12 +58,6 @@ MessageType describe(std::uint8_t number, const char* name, std::uint8_t since) 
              [](FieldReader& io, std::any& body) {
                  M* reused = std::any_cast<M>(&body);
                  fields(io, reused != nullptr ? *reused : body.emplace<M>(), tag);
-             },
-             []([[maybe_unused]] const std::any& body, [[maybe_unused]] std::uint8_t protocol) {
-                 if constexpr (requires(const M& message) { message.fits(std::uint8_t{}); })
-                     return std::any_cast<M>(&body)->fits(protocol);
-                 else
-                     return true;
              }}};
 }
 

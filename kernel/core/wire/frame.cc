@@ -33,8 +33,13 @@ bool has_only_known(kit::Reader messages, std::uint8_t protocol) {
 }  // namespace
 
 std::string upgrade_advice(std::uint8_t ours_max, std::uint8_t theirs_max) {
+    constexpr std::uint8_t oldest_protocol_of_0_16 = 6;
+    if (theirs_max < oldest_protocol_of_0_16)
+        return "That node runs a release before 0.4.0: upgrade all such nodes to 0.6.0 first, then to 0.16.0, and then "
+               "to this release";
     if (theirs_max < protocol_min)
-        return "That node runs a release before 0.4.0: upgrade all such nodes to 0.6.0 first, and then to this release";
+        return "That node runs a release before 0.15.0: upgrade all such nodes to 0.16.0 first, and then to this "
+               "release";
     return theirs_max < ours_max ? "Upgrade that node first, by at most two releases at a time"
                                  : "Upgrade this node first, by at most two releases at a time";
 }

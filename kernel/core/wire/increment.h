@@ -6,9 +6,6 @@
 
 namespace ashlar::wire {
 
-inline constexpr std::uint8_t protocol_of_increments = 12;
-inline constexpr std::uint8_t protocol_of_added_ttls = 16;
-
 struct Increment {
     std::int64_t amount = 0;
     /// Inclusive bounds on the result.

@@ -83,7 +83,6 @@ struct ScanRequest {
     std::uint32_t entries_max = 0;
     std::uint32_t bytes_max = 0;
     Duration left{0};
-    // Since protocol 11.
     bool list = false;    ///< The scan reads only contiguous keys (request/scan/key_window.h).
     View stop = {};       ///< If not empty, such a scan ends before this key or, in reverse, after it.
     bool digest = false;  ///< Only the hash of the entries of such a scan is wanted.
@@ -92,10 +91,9 @@ struct ScanResponse {
     Ref ref;
     Fault fault;
     std::vector<ScanLine> lines;
-    bool more = false;      ///< A limit ended the scan before the end of the range.
-    bool complete = true;   ///< See ReadResponse::complete.
-    bool returned = false;  ///< See ReadResponse::returned.
-    // Since protocol 11.
+    bool more = false;         ///< A limit ended the scan before the end of the range.
+    bool complete = true;      ///< See ReadResponse::complete.
+    bool returned = false;     ///< See ReadResponse::returned.
     std::uint64_t digest = 0;  ///< If not 0, the hash of the entries, which is sent instead of them.
     Waited waited = {};
 };
@@ -204,8 +202,7 @@ struct Ballot {
 struct Prepare {
     Epoch epoch;  ///< The epoch to be decided.
     Ballot ballot;
-    std::uint64_t voters = 0;  ///< A hash of the voters. An acceptor with a different list refuses.
-    // Since protocol 13.
+    std::uint64_t voters = 0;    ///< A hash of the voters. An acceptor with a different list refuses.
     Ballot known{};              ///< The proposer has this ballot's value, so the acceptor sends only a newer one.
     std::vector<NodeId> lost{};  ///< For a recovery from a lost majority, the nodes to remove, sorted.
 };
@@ -229,7 +226,6 @@ struct Accepted {
     bool granted = false;
     Ballot promised;
 };
-inline constexpr std::uint8_t protocol_of_decisions = 13;
 /// Announces that the value proposed under this ballot was chosen. A node that lacks the value sends a StateRequest.
 struct Decided {
     Epoch epoch;
@@ -298,7 +294,7 @@ struct LoadResponse {
     std::vector<std::string> replicators;  ///< All replicators that the node has loaded (ring/replicators.h).
 };
 
-// Permissions, on the peer link, since protocol 10.
+// Permissions, on the peer link.
 
 /// Asks which epoch's permissions the receiver enforces and, with `with_users`, which users it has seen.
 struct RightsRequest {

@@ -84,13 +84,9 @@ void fields(Io& io, M& m, const ScanRequest*) {
     io.u32(m.entries_max);
     io.u32(m.bytes_max);
     io.span(m.left);
-    if (io.speaks(11)) {
-        io.flag(m.list);
-        io.bytes(m.stop);
-        io.flag(m.digest);
-    } else {
-        io.lacks(m.list, m.stop, m.digest);
-    }
+    io.flag(m.list);
+    io.bytes(m.stop);
+    io.flag(m.digest);
 }
 template <class Io, class L>
 void lines_fields(Io& io, L& lines) {
@@ -108,10 +104,7 @@ void fields(Io& io, M& m, const ScanResponse*) {
     io.flag(m.more);
     io.flag(m.complete);
     io.flag(m.returned);
-    if (io.speaks(11))
-        io.number(m.digest);
-    else
-        io.lacks(m.digest);
+    io.number(m.digest);
     waited_fields(io, m.waited);
 }
 template <class Io, class C>
@@ -180,9 +173,10 @@ void fields(Io& io, M& m, const ForwardStart*) {
     io.number(m.ref.value);
     io.number(m.there.value);
 }
+// Gossip is read in every protocol, including those below protocol_min (codec.h).
 template <class Io, class H>
 void heartbeat_fields(Io& io, H& heartbeats) {
-    if (io.speaks(protocol_of_heartbeat_marks))
+    if (io.speaks(13))
         io.heartbeats(heartbeats);
     else
         io.lacks(heartbeats);
@@ -192,6 +186,7 @@ void fields(Io& io, M& m, const GossipDigest*) {
     io.list(m.marks, mark_least, members_max, [](Io& one, auto& mark) { mark_fields(one, mark); });
     heartbeat_fields(io, m.heartbeats);
 }
+/// A reader always starts with a new entry, so the fields that a protocol lacks keep their default values.
 template <class Io, class E>
 void roster_fields(Io& io, E& e) {
     mark_fields(io, e);
@@ -216,91 +211,63 @@ void roster_fields(Io& io, E& e) {
     io.u32(e.refilling_milli);
     io.u32(e.expect);
     io.moment(e.wall);
-    if (io.speaks(2)) {
-        io.choice(e.disk, DiskRoom::none);
-        io.number(e.disk_free_bytes);
-    } else {
-        io.lacks(e.disk, e.disk_free_bytes);
-    }
-    if (io.speaks(4)) {
-        io.choice(e.join, JoinMode::automatic);
-        io.number(e.joint_proven.value);
-        io.number(e.data_bytes);
-        io.u32(e.filling_milli);
-        io.u32(e.hot_key.table.value);
-        io.text(e.hot_key.key);
-        io.flag(e.hot_key.cut);
-        io.u32(e.hot_key.share_milli);
-        io.u32(e.hot_key.load_milli);
-    } else {
-        io.lacks(e.join, e.joint_proven, e.data_bytes, e.filling_milli, e.hot_key);
-    }
-    if (io.speaks(5))
-        io.text(e.settings);
-    else
-        io.lacks(e.settings);
-    if (io.speaks(6)) {
-        io.u32(e.busy_milli);
-        io.u32(e.requests);
-    } else {
-        io.lacks(e.busy_milli, e.requests);
-    }
-    if (io.speaks(8)) {
-        io.text(e.http_at);
-        io.text(e.clients.reads);
-        io.text(e.clients.writes);
-        io.u32(e.clients.failed);
-        io.list(e.kept, sizeof(std::uint64_t) + 1, kept_hints_max, [](Io& one, auto& kept) {
-            one.word(kept.node.value);
-            one.number(kept.entries);
-        });
-    } else {
-        io.lacks(e.http_at, e.clients, e.kept);
-    }
-    if (io.speaks(9)) {
-        io.list(e.formats, 2, loaded_formats_max, [](Io& one, auto& loaded) {
-            one.u32(loaded.tag);
-            one.u8(loaded.format);
-        });
-    } else {
-        io.lacks(e.formats);
-    }
-    if (io.speaks(11)) {
-        io.list(e.large_groups, 5, large_groups_max, [](Io& one, auto& group) {
-            one.u32(group.table.value);
-            one.text(group.name);
-            one.flag(group.cut);
-            one.u32(group.keys);
-            one.number(group.bytes);
-        });
-        io.text(e.machine);
-        io.u32(e.machine_nodes);
-        io.u32(e.disk_device);
-    } else {
-        io.lacks(e.large_groups, e.machine, e.machine_nodes, e.disk_device);
-    }
-    if (io.speaks(13)) {
-        io.text(e.admin_at);
-        io.u32(e.news_age);
-    } else {
-        io.lacks(e.admin_at, e.news_age);
-    }
-    if (io.speaks(protocol_of_alarms))
-        io.u32(e.alarms);
-    else
-        io.lacks(e.alarms);
-    if (io.speaks(protocol_of_resources)) {
-        io.flag(e.resources.is_reported);
-        io.u32(e.resources.disk_reads);
-        io.u32(e.resources.disk_active_milli);
-        io.u32(e.resources.disk_queued_milli);
-        io.u32(e.resources.backlog_percent);
-        io.u32(e.resources.slowdown_percent);
-        io.u32(e.resources.memory_milli);
-        io.flag(e.resources.has_hot_writes);
-    } else {
-        io.lacks(e.resources);
-    }
+    if (!io.speaks(2)) return;
+    io.choice(e.disk, DiskRoom::none);
+    io.number(e.disk_free_bytes);
+    if (!io.speaks(4)) return;
+    io.choice(e.join, JoinMode::automatic);
+    io.number(e.joint_proven.value);
+    io.number(e.data_bytes);
+    io.u32(e.filling_milli);
+    io.u32(e.hot_key.table.value);
+    io.text(e.hot_key.key);
+    io.flag(e.hot_key.cut);
+    io.u32(e.hot_key.share_milli);
+    io.u32(e.hot_key.load_milli);
+    if (!io.speaks(5)) return;
+    io.text(e.settings);
+    if (!io.speaks(6)) return;
+    io.u32(e.busy_milli);
+    io.u32(e.requests);
+    if (!io.speaks(8)) return;
+    io.text(e.http_at);
+    io.text(e.clients.reads);
+    io.text(e.clients.writes);
+    io.u32(e.clients.failed);
+    io.list(e.kept, sizeof(std::uint64_t) + 1, kept_hints_max, [](Io& one, auto& kept) {
+        one.word(kept.node.value);
+        one.number(kept.entries);
+    });
+    if (!io.speaks(9)) return;
+    io.list(e.formats, 2, loaded_formats_max, [](Io& one, auto& loaded) {
+        one.u32(loaded.tag);
+        one.u8(loaded.format);
+    });
+    if (!io.speaks(11)) return;
+    io.list(e.large_groups, 5, large_groups_max, [](Io& one, auto& group) {
+        one.u32(group.table.value);
+        one.text(group.name);
+        one.flag(group.cut);
+        one.u32(group.keys);
+        one.number(group.bytes);
+    });
+    io.text(e.machine);
+    io.u32(e.machine_nodes);
+    io.u32(e.disk_device);
+    if (!io.speaks(13)) return;
+    io.text(e.admin_at);
+    io.u32(e.news_age);
+    if (!io.speaks(15)) return;
+    io.u32(e.alarms);
+    if (!io.speaks(protocol_of_resources)) return;
+    io.flag(e.resources.is_reported);
+    io.u32(e.resources.disk_reads);
+    io.u32(e.resources.disk_active_milli);
+    io.u32(e.resources.disk_queued_milli);
+    io.u32(e.resources.backlog_percent);
+    io.u32(e.resources.slowdown_percent);
+    io.u32(e.resources.memory_milli);
+    io.flag(e.resources.has_hot_writes);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const GossipDelta*) {
@@ -325,7 +292,6 @@ void fields(Io& io, M& m, const Prepare*) {
     io.number(m.epoch.value);
     ballot_fields(io, m.ballot);
     io.word(m.voters);
-    if (!io.speaks(protocol_of_decisions)) return;
     ballot_fields(io, m.known);
     nodes_fields(io, m.lost);
 }

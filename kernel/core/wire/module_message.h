@@ -23,8 +23,6 @@ struct MessageType {
         void (*count)(FieldSizer&, const std::any&);
         void (*write)(FieldWriter&, const std::any&);
         void (*read)(FieldReader&, std::any&);
-        /// Whether a protocol that has this type of message can also express these contents.
-        bool (*fits)(const std::any&, std::uint8_t protocol);
     };
 
     /// Stops the process if another message has the same number.

@@ -32,12 +32,8 @@ void fields(Io& io, M& m, const HashRequest*) {
     io.flag(m.by_token);
     io.flag(m.proof);
     pieces_fields(io, m.pieces);
-    if (io.speaks(protocol_of_slices)) {
-        io.u8(m.slice_bits);
-        slices_fields(io, m.within);
-    } else {
-        io.lacks(m.slice_bits, m.within);
-    }
+    io.u8(m.slice_bits);
+    slices_fields(io, m.within);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const HashResponse*) {
@@ -58,10 +54,7 @@ void fields(Io& io, M& m, const HashResponse*) {
     io.flag(m.clear);
     io.moment(m.wall);
     io.u32(m.load_milli);
-    if (io.speaks(protocol_of_slices))
-        io.u8(m.slice_bits);
-    else
-        io.lacks(m.slice_bits);
+    io.u8(m.slice_bits);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const FetchRequest*) {
@@ -75,10 +68,7 @@ void fields(Io& io, M& m, const FetchRequest*) {
     io.word(m.after_token);
     io.bytes(m.after_key);
     io.u32(m.entries_max);
-    if (io.speaks(protocol_of_slices))
-        slices_fields(io, m.only);
-    else
-        io.lacks(m.only);
+    slices_fields(io, m.only);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const FetchResponse*) {

@@ -19,8 +19,6 @@ struct KeySlices {
 inline constexpr std::uint8_t slice_bits_max = 32;
 /// The maximum number of slices in a request, and of their hashes in a response.
 inline constexpr std::size_t slices_max = 16'384;
-/// From this protocol on, the keys within one token can be compared.
-inline constexpr std::uint8_t protocol_of_slices = 11;
 
 /// Asks for the hashes of some token ranges of a table (repair/hash_tree/set_hash.h), so that replicas can find their
 /// differences without exchanging entries. Entries are hashed as if values had expired up to `as_of` and tombstones
@@ -34,8 +32,8 @@ struct HashRequest {
     bool by_token = false;      ///< Asks for a hash per token of a single range, instead of one per range.
     bool proof = false;         ///< The receiver responds only once all hashed entries are synced.
     std::vector<TokenRange> pieces;
-    // Since protocol 11. If not 0, `pieces` is a single token. Its keys in `within` are grouped by this many top bits
-    // of their hash, and each group is hashed separately.
+    // If not 0, `pieces` is a single token. Its keys in `within` are grouped by this many top bits of their hash, and
+    // each group is hashed separately.
     std::uint8_t slice_bits = 0;
     KeySlices within = {};
 };
@@ -57,7 +55,6 @@ struct HashResponse {
     bool clear = false;            ///< The responder holds no hint that could bring back an older version.
     WallTime wall{0};              ///< The responder's clock. No version that it creates from now on is older.
     std::uint32_t load_milli = 0;
-    // Since protocol 11.
     std::uint8_t slice_bits = 0;  ///< As requested. If not 0, `tokens` holds slices instead of tokens.
 };
 /// Asks for the entries of these token ranges in the engine's order, as many as fit into one message.
@@ -72,7 +69,7 @@ struct FetchRequest {
     Token after_token = 0;
     View after_key;
     std::uint32_t entries_max = 0;
-    KeySlices only = {};  ///< Since protocol 11.
+    KeySlices only = {};
 };
 struct FetchResponse {
     Ref ref;
@@ -150,7 +147,6 @@ struct GroupResult {
     std::vector<GroupCells> left_out;
 };
 
-inline constexpr std::uint8_t protocol_of_clear_surveys = 13;
 /// Asks a member, before a tombstone purge, to confirm that it has no hints and no data outside its own partitions.
 struct ClearRequest {
     Ref ref;

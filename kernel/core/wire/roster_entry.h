@@ -9,16 +9,16 @@
 
 namespace ashlar::wire {
 
-/// The oldest and the newest protocol of this build, which cover the releases from 0.4.0 on. Two nodes use the newest
+/// The oldest and the newest protocol of this build, which cover the releases from 0.15.0 on. Two nodes use the newest
 /// protocol that both know. Greetings and gossip can be read in older protocols too (codec.h).
-inline constexpr std::uint8_t protocol_min = 6;
+inline constexpr std::uint8_t protocol_min = 17;
 inline constexpr std::uint8_t protocol_max = 18;
 /// Errors have a reason, and replicas say whether they may have seen an earlier attempt of a write.
 inline constexpr std::uint8_t protocol_of_reasons = 18;
 
 /// How much room a node's disk has.
 enum class DiskRoom : std::uint8_t {
-    unsaid,  ///< The entry comes from an older release, or was passed on by one.
+    unsaid,  ///< The node has not reported it yet.
     enough,
     little,  ///< Writes continue, but the disk is nearly full.
     none,    ///< Writes are rejected.
@@ -77,8 +77,6 @@ struct RosterMark {
     std::uint32_t incarnation = 0;
     std::uint64_t heartbeat = 0;
 };
-/// From this protocol on, gossip can carry a node's heartbeat without the rest of its entry.
-inline constexpr std::uint8_t protocol_of_heartbeat_marks = 13;
 /// A compact gossip digest for one node: its highest known heartbeat, and which version of its entry the sender holds.
 /// An entry's version is the heartbeat at which the entry last changed significantly (member/own_news.h).
 struct HeartbeatMark {
@@ -88,8 +86,6 @@ struct HeartbeatMark {
     std::uint16_t news_age = 0;  ///< The newest version is this many heartbeats older than `heartbeat`.
     std::uint16_t lag = 0;       ///< The sender's version is this many heartbeats older than the newest.
 };
-/// From this protocol on, nodes report their alarms, and confirm with a sync that their disk works.
-inline constexpr std::uint8_t protocol_of_alarms = 15;
 /// A problem that only the affected node can observe, and that the status of every node should show. Each is one bit
 /// of RosterEntry::alarms. Unknown bits are passed on and otherwise ignored.
 enum class Alarm : std::uint32_t {
@@ -143,38 +139,30 @@ struct RosterEntry {
     std::uint32_t refilling_milli = 0;  ///< The share of the ring that the node is still rebuilding, in thousandths.
     std::uint32_t expect = 0;           ///< Before the cluster has formed, the node's cluster.initial_size, or 0.
     WallTime wall{0};                   ///< The node's clock when it wrote this entry.
-    // Since protocol 2.
     DiskRoom disk = DiskRoom::unsaid;
     std::uint64_t disk_free_bytes = 0;
-    // Since protocol 4.
     JoinMode join = JoinMode::unset;  ///< Applies only until the node is in a ring.
     Epoch joint_proven;               ///< The epoch as of which the node's moving partitions were all verified in sync.
     std::uint64_t data_bytes = 0;     ///< The size of the node's SSTables and commit log.
     /// Like `refilling_milli`, for the data that the node receives during rebalancing while others still serve it.
     std::uint32_t filling_milli = 0;
     HotKey hot_key;
-    // Since protocol 5.
     /// The partitioner and replicator settings on which all nodes must agree, as "KIND.NAME.SETTING VALUE; ...".
     std::string settings;
-    // Since protocol 6.
     std::uint32_t busy_milli = 0;  ///< The node's recent utilisation in thousandths, or 0 if unknown.
     std::uint32_t requests = 0;    ///< The requests per second that the node has served as a replica.
-    // Since protocol 8.
+    // Nodes of 0.15.0 and 0.16.0 leave out the remaining fields when they first contact a node (see roster_fields).
     std::string http_at;  ///< The host:port of the node's console, or empty if it has none.
     ClientTimes clients;
-    std::vector<KeptHints> kept;  ///< The replicas for which the node stores the most hints.
-    // Since protocol 9.
-    std::vector<LoadedFormat> formats;  ///< One for each loaded conflict resolver, or empty if unknown.
-    // Since protocol 11.
+    std::vector<KeptHints> kept;           ///< The replicas for which the node stores the most hints.
+    std::vector<LoadedFormat> formats;     ///< One for each loaded conflict resolver, or empty if unknown.
     std::vector<LargeGroup> large_groups;  ///< The node's largest key groups.
     std::string machine;                   ///< Empty if the node has a machine of its own, or does not report it.
     std::uint32_t machine_nodes = 0;       ///< The number of nodes configured for the machine, or 0 if unknown.
     std::uint32_t disk_device = 0;         ///< Equal for those nodes of a machine that share a disk.
-    // Since protocol 13.
-    std::string admin_at;        ///< The host:port of the node's admin API, or empty if unknown.
-    std::uint32_t news_age = 0;  ///< The number of heartbeats since the entry's last significant change.
-    // Since protocol 15.
-    std::uint32_t alarms = 0;  ///< A set of Alarm bits.
+    std::string admin_at;                  ///< The host:port of the node's admin API, or empty if unknown.
+    std::uint32_t news_age = 0;            ///< The number of heartbeats since the entry's last significant change.
+    std::uint32_t alarms = 0;              ///< A set of Alarm bits.
     // Since protocol 18.
     ResourceUse resources;
 

@@ -1,4 +1,4 @@
-// What a request waited for. Responses between nodes carry this from protocol 13 on.
+// What a request waited for. Responses between nodes carry this.
 #pragma once
 
 #include <array>
@@ -7,8 +7,6 @@
 #include "ashlar/types.h"
 
 namespace ashlar::wire {
-
-inline constexpr std::uint8_t protocol_of_waits = 13;
 
 /// The numbers are sent between nodes, and the names are part of the client API.
 enum class WaitCause : std::uint8_t {
@@ -19,7 +17,7 @@ enum class WaitCause : std::uint8_t {
     network,  ///< The part of a round trip that the other node did not account for.
     silent,   ///< The node did not respond, so the request went on without it or timed out.
     ring,     ///< The nodes disagreed about the ring or about the leader of the key.
-    unknown,  ///< The node runs a release that does not report its waits.
+    unknown,  ///< No cause was recorded.
 };
 inline constexpr std::array<View, 8> wait_cause_names{"none",    "queue",  "disk", "stall",
                                                       "network", "silent", "ring", "unknown"};

@@ -35,8 +35,7 @@ bool Feed::send(const port::Turn& turn, NodeId to, const wire::Message& message)
     // failure, so that the notice is retried until the node returns.
     const auto* notice = wire::get_if<WriteNotice>(message);
     if (notice != nullptr && notice->table.value == 0 && parts_.health.state(to) == PeerState::down) return false;
-    const port::Peer peer = parts_.members.peer(to, port::Channel::link);
-    if (peer.protocol < protocol_of_feeds || !turn.effects.send(peer, port::Channel::link, message)) return false;
+    if (!turn.effects.send(parts_.members.peer(to, port::Channel::link), port::Channel::link, message)) return false;
     messages_.add();
     return true;
 }

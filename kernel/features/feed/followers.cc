@@ -6,7 +6,6 @@
 #include "features/feed/coverage.h"
 #include "features/feed/gap_rules.h"
 #include "kit/text.h"
-#include "tables/spoken_protocol.h"
 
 namespace ashlar::feed {
 namespace {
@@ -91,15 +90,6 @@ bool Followers::defers(const port::Turn& turn, const port::Request& request) {
     return true;
 }
 
-/// Whether all members run a release that can decode positions with the newer fields LogCursor::held and
-/// LogCursor::is_bridged.
-bool Followers::may_extend(const Position& position) const {
-    return std::ranges::all_of(position.logs, [this](const LogCursor& log) {
-        return tables::spoken_protocol(log.node, parts_.members, parts_.changes.state().addresses) >=
-               protocol_of_held_cursors;
-    });
-}
-
 void Followers::serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request, Duration wait) {
     const Instant now = turn.now.steady;
     const std::string& name = table.table->name;
@@ -154,7 +144,7 @@ void Followers::advance(const port::Turn& turn, Call& call) {
         case Stage::listing:
             call.stage = Stage::reading;
             call.page.emplace(call.fetch, std::exchange(call.listing, std::nullopt), call.position.snapshot_first,
-                              PageBuilder::Bounds{call.limit, page_bytes(parts_.limits), may_extend(call.position)});
+                              PageBuilder::Bounds{call.limit, page_bytes(parts_.limits)});
             [[fallthrough]];
         case Stage::reading:
             return read_keys(turn, call, *table);
@@ -316,7 +306,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     if (!followed.is_caught_up && !position.snapshot) followed.lag = std::max(followed.lag, lag_least);
     followed.unreachable = unreachable;
     position.is_behind = !followed.is_caught_up;
-    if (followed.is_caught_up && std::ranges::any_of(position.logs, &LogCursor::has_gap) && may_extend(position))
+    if (followed.is_caught_up && std::ranges::any_of(position.logs, &LogCursor::has_gap))
         for (std::size_t place = 0; place < logs.size(); ++place)
             if (logs[place].is_fetched()) position.logs[place].is_bridged = position.logs[place].has_gap();
     // If the position's list of members has changed, return it at once. The client must know of a new member before

@@ -71,7 +71,6 @@ private:
         LogClient::Share share() const { return {position.table, position.tokens}; }
     };
 
-    bool may_extend(const Position& position) const;
     void advance(const port::Turn& turn, Call& call);
     void begin_attempt(const port::Turn& turn, Call& call, tables::ServedTable& table);
     void judge_logs(const port::Turn& turn, Call& call, tables::ServedTable& table);

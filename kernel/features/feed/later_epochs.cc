@@ -35,7 +35,7 @@ Error LaterEpochs::judge(const port::Turn& turn, const Position& position) {
     if (is_overdue && silent_ != 0)
         return fail(Code::unavailable, kit::text(origin, ", which this node has not reached, and ", silent_,
                                                  " of the nodes cannot be asked whether they have; `ashlar status` "
-                                                 "shows which are down or run an older version"));
+                                                 "shows which are down"));
     return fail(Code::unavailable, origin + ", which this node has not reached yet; try again in a second");
 }
 

@@ -55,10 +55,10 @@ void fields(Io& io, M& m, const WriteNotice*) {
     io.flag(m.is_for_watch);
 }
 
-const wire::MessageType LogRequest::type = wire::describe<LogRequest>(56, "log_request", protocol_of_feeds);
-const wire::MessageType LogResponse::type = wire::describe<LogResponse>(57, "log_response", protocol_of_feeds);
-const wire::MessageType WatchRequest::type = wire::describe<WatchRequest>(58, "watch_request", protocol_of_feeds);
-const wire::MessageType WatchResponse::type = wire::describe<WatchResponse>(59, "watch_response", protocol_of_feeds);
-const wire::MessageType WriteNotice::type = wire::describe<WriteNotice>(60, "write_notice", protocol_of_feeds);
+const wire::MessageType LogRequest::type = wire::describe<LogRequest>(56, "log_request");
+const wire::MessageType LogResponse::type = wire::describe<LogResponse>(57, "log_response");
+const wire::MessageType WatchRequest::type = wire::describe<WatchRequest>(58, "watch_request");
+const wire::MessageType WatchResponse::type = wire::describe<WatchResponse>(59, "watch_response");
+const wire::MessageType WriteNotice::type = wire::describe<WriteNotice>(60, "write_notice");
 
 }  // namespace ashlar::feed

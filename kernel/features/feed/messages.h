@@ -1,4 +1,4 @@
-// The messages of watches and change feeds. They use the peer link, and exist from protocol 14 on.
+// The messages of watches and change feeds. They use the peer link.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,6 @@
 
 namespace ashlar::feed {
 
-inline constexpr std::uint8_t protocol_of_feeds = 14;
 inline constexpr std::uint32_t log_records_max = 4096;
 /// A subscriber relies on a subscription for this long after requesting it. The replica keeps it somewhat longer.
 inline constexpr Duration subscription_time = seconds(30);

@@ -17,7 +17,7 @@ constexpr std::size_t change_overhead = 32, changed_version_overhead = 96;
 PageBuilder::PageBuilder(std::shared_ptr<const Fetch> fetch, std::optional<Listing> listing, bool snapshot_first,
                          Bounds bounds)
     : fetch_(std::move(fetch)), listing_(std::move(listing)), is_snapshots_turn_(snapshot_first), bounds_(bounds) {
-    for (const FetchedLog& log : fetch_->logs) lanes_.push_back({&log, bounds.may_hold});
+    for (const FetchedLog& log : fetch_->logs) lanes_.push_back({.log = &log, .passes = true});
     for (const FetchedLog& log : fetch_->held) lanes_.push_back({&log});
 }
 

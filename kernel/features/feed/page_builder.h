@@ -27,7 +27,6 @@ public:
     struct Bounds {
         std::size_t keys = 0;
         std::size_t bytes = 0;
-        bool may_hold = false;  ///< A cursor may move past an unreadable key and retry it later (LogCursor::held).
     };
     struct Page {
         std::vector<port::ReplyItem> changes;  ///< These point into the builder.

@@ -65,9 +65,6 @@ struct Position {
     bool operator==(const Position&) const = default;
 };
 
-/// The first protocol whose nodes accept a position that uses LogCursor::held or LogCursor::is_bridged.
-inline constexpr std::uint8_t protocol_of_held_cursors = 15;
-
 /// Uses the oldest format that can express the position.
 Bytes encode_position(const Position& position);
 /// Fails with invalid_request if the bytes are not a position.

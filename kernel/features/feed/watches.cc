@@ -9,9 +9,9 @@ namespace ashlar::feed {
 namespace {
 
 /// If subscribing at a replica fails, its writes go unnoticed, so watchers are told to read again after one of these
-/// pauses. The pause is short if the replica runs a release without watches, because it still accepts writes, and
-/// longer if the replica is unreachable.
-constexpr Duration older_replica_pause = seconds(1), absent_replica_pause = seconds(5);
+/// pauses. The pause is short if the replica is running, because it still accepts writes, and longer if it is
+/// unreachable.
+constexpr Duration unsubscribed_replica_pause = seconds(1), absent_replica_pause = seconds(5);
 /// After the last client has stopped waiting for a token, its subscriptions are kept this long, because the client is
 /// probably reading the key and will wait again.
 constexpr Duration unwatched_time = seconds(5);
@@ -67,13 +67,11 @@ void Watches::begin_round(const port::Turn& turn, const Key& key, Topic& topic) 
     for (Replica& replica : topic.replicas) {
         if (replica.state != Replica::State::notified) continue;
         replica.state = Replica::State::asked;
-        const wire::RosterEntry* entry = parts_.members.entry(replica.node);
-        const bool is_older = entry != nullptr && entry->protocol_max < protocol_of_feeds;
-        if (!is_older && parts_.health.state(replica.node) != PeerState::down &&
+        if (parts_.health.state(replica.node) != PeerState::down &&
             send_(turn, replica.node, WatchRequest{{topic.mark}, key.first, key.second}))
             continue;
         replica.state = Replica::State::absent;
-        topic.expires = std::min(topic.expires, now + (is_older ? older_replica_pause : absent_replica_pause));
+        topic.expires = std::min(topic.expires, now + absent_replica_pause);
     }
 }
 
@@ -84,7 +82,8 @@ void Watches::hear(NodeId from, const WatchResponse& response) {
     const auto replica = std::ranges::find(topic.replicas, from, &Replica::node);
     if (replica == topic.replicas.end() || replica->state != Replica::State::asked) return;
     replica->state = response.is_subscribed ? Replica::State::subscribed : Replica::State::absent;
-    if (!response.is_subscribed) topic.expires = std::min(topic.expires, topic.asked_until + older_replica_pause);
+    if (!response.is_subscribed)
+        topic.expires = std::min(topic.expires, topic.asked_until + unsubscribed_replica_pause);
     look_at(Instant{0}, found->first, topic);
 }
 
@@ -95,7 +94,7 @@ void Watches::notify(Instant now, NodeId from, const Key& key, Topic& topic) {
     // replica that fails at every attempt would wake them constantly.
     if (replica->state == Replica::State::asked) {
         replica->state = Replica::State::absent;
-        topic.expires = std::min(topic.expires, now + older_replica_pause);
+        topic.expires = std::min(topic.expires, now + unsubscribed_replica_pause);
         return look_at(now, key, topic);
     }
     replica->state = Replica::State::notified;

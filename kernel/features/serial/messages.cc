@@ -9,8 +9,7 @@ template <class Io, class M>
 void fields(Io& io, M& m, const SerialRequest*) {
     io.number(m.ref.value);
     io.number(m.term.value);
-    io.choice(m.kind,
-              io.speaks(wire::protocol_of_increments) ? SerialRequest::Kind::increment : SerialRequest::Kind::settle);
+    io.choice(m.kind, SerialRequest::Kind::increment);
     wire::key_fields(io, m.key);
     io.bytes(m.value);
     io.choice(m.expects, SerialRequest::Expects::gap);
@@ -27,7 +26,6 @@ void fields(Io& io, M& m, const SerialRequest*) {
     if (m.kind != SerialRequest::Kind::increment) return io.lacks(m.increment);
     for (auto* number : {&m.increment.amount, &m.increment.min, &m.increment.max}) io.signed_word(*number);
     io.flag(m.increment.only_existing);
-    if (!io.speaks(wire::protocol_of_added_ttls)) return io.lacks(m.increment.adds_ttl);
     io.flag(m.increment.adds_ttl);
 }
 template <class Io, class M>
@@ -44,7 +42,6 @@ void fields(Io& io, M& m, const SerialResponse*) {
     for (auto* count : {&m.answered, &m.synced, &m.replicas}) io.u32(*count);
     wire::waited_fields(io, m.waited);
     io.speaks(wire::protocol_of_reasons) ? io.moment(m.removed) : io.lacks(m.removed);
-    if (!io.speaks(wire::protocol_of_increments)) return io.lacks(m.result);
     io.choice(m.result.outcome, wire::IncrementResult::Outcome::missing);
     if (m.result.outcome == wire::IncrementResult::Outcome::none) return io.lacks(m.result);
     io.signed_word(m.result.value);
@@ -87,12 +84,10 @@ SerialResponse SerialResponse::id_reused() {
     return out;
 }
 
-const wire::MessageType SerialRequest::type =
-    wire::describe<SerialRequest>(42, "serial_request", protocol_of_serial_tables);
-const wire::MessageType SerialResponse::type =
-    wire::describe<SerialResponse>(43, "serial_response", protocol_of_serial_tables);
-const wire::MessageType SerialRead::type = wire::describe<SerialRead>(44, "serial_read", protocol_of_serial_tables);
-const wire::MessageType SerialWrite::type = wire::describe<SerialWrite>(45, "serial_write", protocol_of_serial_tables);
-const wire::MessageType SerialVote::type = wire::describe<SerialVote>(46, "serial_vote", protocol_of_serial_tables);
+const wire::MessageType SerialRequest::type = wire::describe<SerialRequest>(42, "serial_request");
+const wire::MessageType SerialResponse::type = wire::describe<SerialResponse>(43, "serial_response");
+const wire::MessageType SerialRead::type = wire::describe<SerialRead>(44, "serial_read");
+const wire::MessageType SerialWrite::type = wire::describe<SerialWrite>(45, "serial_write");
+const wire::MessageType SerialVote::type = wire::describe<SerialVote>(46, "serial_vote");
 
 }  // namespace ashlar::serial

@@ -1,4 +1,4 @@
-// The messages of serial tables. They use the peer link, and exist from protocol 11 on.
+// The messages of serial tables. They use the peer link.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +11,6 @@
 #include "wire/wait.h"
 
 namespace ashlar::serial {
-
-inline constexpr std::uint8_t protocol_of_serial_tables = 11;
 
 /// A client's request, for the leader of its key.
 struct SerialRequest {
@@ -48,9 +46,6 @@ struct SerialRequest {
         return copied_until.us == 0 && kit::is_copy_id(request) ? kit::time_of(request) : copied_until;
     }
     bool is_copy() const { return copy_horizon().us != 0; }
-    bool fits(std::uint8_t protocol) const {
-        return kind != Kind::increment || protocol >= wire::protocol_of_increments;
-    }
     static const wire::MessageType type;
 };
 struct SerialResponse {

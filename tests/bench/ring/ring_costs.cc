@@ -100,7 +100,7 @@ private:
         time("worker: plan", [&] { draft = server::draft_plan(inputs, partitioner_, replicators_).value(); });
         ledger::Agreed next = state_;
         time("loop: commit", [&] {
-            if (!is_up_to_date(next, draft.edit, draft.wanted) || !begin_move(next, draft.wanted, true)) std::abort();
+            if (!is_up_to_date(next, draft.edit, draft.wanted) || !begin_move(next, draft.wanted)) std::abort();
         });
         for (std::size_t epochs = 1;; ++epochs) {
             learn(next);

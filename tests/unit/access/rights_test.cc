@@ -389,15 +389,5 @@ TEST(QuotedName, EscapesQuotesAndUnicodeControlCharactersAndCanBeUnquoted) {
     EXPECT_EQ(kit::unquoted_name("an anonymous client from 10.0.0.9"), "");
 }
 
-class AccessControlWithAnOlderNode : public AccessControl {
-protected:
-    AccessControlWithAnOlderNode() : AccessControl(ClusterOptions{.older = {2}}) {}
-};
-
-TEST_F(AccessControlWithAnOlderNode, AGrantIsRejectedWithAnErrorThatNamesTheOlderNode) {
-    EXPECT_TRUE(alter({{"readers", "web"}}).value().starts_with("refused: node 2 runs 0.6.0 or older"));
-    EXPECT_TRUE(alter({{"ttl", "1h"}}).ok());
-}
-
 }  // namespace
 }  // namespace ashlar::test

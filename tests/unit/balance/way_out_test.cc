@@ -86,14 +86,14 @@ public:
         return change([&](ledger::Agreed& next) -> Result<void> {
             auto wanted = plan_ring(next, edit, partitioner_, replicators_);
             if (!wanted) return wanted.error();
-            return begin_move(next, *wanted, true);
+            return begin_move(next, *wanted);
         });
     }
     Result<void> cancel() {
         return change([&](ledger::Agreed& next) -> Result<void> {
             auto back = server::plan_back(next, partitioner_, replicators_);
             if (!back) return back.error();
-            return begin_move(next, *back, true);
+            return begin_move(next, *back);
         });
     }
     /// Takes the next step of the rebalancing, and returns false if none is possible.

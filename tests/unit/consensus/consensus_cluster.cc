@@ -71,7 +71,6 @@ void TestNode::start() {
     entry.name = name;
     entry.datacentre = "dc1";
     entry.rack = "r";
-    entry.protocol_max = protocol;
     gazette.entries[id] = entry;
     rules.expect = expect;
     consensus = std::make_unique<consensus::Consensus>(consensus::Parts{

@@ -52,7 +52,6 @@ public:
     std::string name;
     std::uint32_t expect = 1;
     bool up = false;
-    std::uint8_t protocol = wire::protocol_max;  ///< the newest that it speaks
     consensus::Rules rules;
     bool noted = true;  ///< its states are compared with those of the others
     std::unique_ptr<sim::FaultyDisk> disk;

@@ -33,9 +33,8 @@ bool carries_state(const wire::Message& message) {
            (promise != nullptr && !promise->value.empty());
 }
 
-TEST(LargeClusterConsensus, NewMetadataIsSentOnceToEachNodeButTwiceToNodesOfOlderReleases) {
-    const NodeId older{12};
-    Crowd all(5, [&](TestNode& node) { node.protocol = node.id == older ? 12 : node.protocol; });
+TEST(LargeClusterConsensus, NewMetadataIsSentOnceToEachNode) {
+    Crowd all(5);
     all.seated[4]->ledger_takes = milliseconds(50);
     std::map<NodeId, int> states;
     all.tap = [&](NodeId, NodeId to, const wire::Message& message, std::size_t) {
@@ -43,7 +42,7 @@ TEST(LargeClusterConsensus, NewMetadataIsSentOnceToEachNodeButTwiceToNodesOfOlde
         return true;
     };
     ASSERT_TRUE(all.create(0, "t"));
-    for (std::size_t i = 1; i < 5; ++i) EXPECT_EQ(states[all.seated[i]->id], all.seated[i]->id == older ? 2 : 1) << i;
+    for (std::size_t i = 1; i < 5; ++i) EXPECT_EQ(states[all.seated[i]->id], 1) << i;
 }
 
 TEST(LargeClusterConsensus, AVoterThatAcceptedALosingProposalStillLearnsTheChosenValue) {
@@ -114,30 +113,18 @@ TEST(LargeClusterConsensus, MembersProposeAfterStaggeredDelaysAndWaitForAProposa
     EXPECT_TRUE(all.seated[0]->consensus->has_turn(all.now.steady, since)) << "but not for ever";
 }
 
-TEST(LargeClusterConsensus, TheCompactFormatIsUsedOnlyInALargeClusterWhoseMembersCanAllReadIt) {
+TEST(LargeClusterConsensus, TheCompactFormatIsUsedOnlyInALargeCluster) {
     Crowd small(3);
     ASSERT_TRUE(small.create(0, "t"));
     EXPECT_EQ(ledger::format_of(small.newest()), 1u);
 
-    Crowd all(3, [](TestNode& node) {
-        node.rules.compact_from = 3 * 8;
-        if (node.id == NodeId{12}) node.protocol = 12;
-    });
-    ASSERT_TRUE(all.create(0, "t"));
-    EXPECT_EQ(ledger::format_of(all.newest()), 1u);
-    // Keep the heartbeat counter across the restart. The incarnation is unchanged, so peers would ignore a lower value.
-    const std::uint64_t heartbeat = all.seated[2]->gazette.self().heartbeat;
-    all.seated[2]->crash();
-    all.seated[2]->protocol = wire::protocol_max;
-    all.seated[2]->start();
-    all.seated[2]->gazette.self().heartbeat = heartbeat + 1;
-    all.pass(seconds(5));
+    Crowd all(3, [](TestNode& node) { node.rules.compact_from = 3 * 8; });
     ASSERT_TRUE(all.create(0, "u"));
     EXPECT_EQ(ledger::format_of(all.newest()), 1000u);
 
     all.seated[0]->propose(toggle(NodeId{12}), seconds(10), [](const Result<void>&) {});
     all.pass(seconds(1));
-    EXPECT_EQ(ledger::format_of(all.newest()), 1u) << "a cluster that has shrunk can be downgraded again";
+    EXPECT_EQ(ledger::format_of(all.newest()), 1u) << "the cluster has shrunk";
 }
 
 }  // namespace

@@ -10,11 +10,10 @@ namespace {
 /// A cluster of five nodes, of which only the first two survive in these tests.
 class Five : public ConsensusCluster {
 public:
-    explicit Five(std::uint64_t seed = 1, std::uint8_t second_speaks = wire::protocol_max) : ConsensusCluster(seed) {
+    explicit Five(std::uint64_t seed = 1) : ConsensusCluster(seed) {
         std::vector<TestNode*> members;
         for (int i = 0; i < 5; ++i) members.push_back(&add());
         found(members);
-        members[1]->protocol = second_speaks;
         for (TestNode* member : members) member->start();
         pass(seconds(6));
     }
@@ -83,15 +82,6 @@ TEST(LostMajorityRecovery, NeedsEverySurvivorToConsiderTheRemovedNodesDown) {
     EXPECT_EQ(refused.error().code, Code::unavailable);
     EXPECT_NE(refused.error().detail.find("no agreement from n11"), std::string::npos) << refused.error().detail;
     EXPECT_EQ(all.newest().epoch().value, 1u);
-}
-
-TEST(LostMajorityRecovery, FailsIfASurvivorRunsAReleaseThatIsTooOld) {
-    Five all(1, wire::protocol_of_decisions - 1);
-    all.lose_three();
-    all.recover(0);
-    const Result<void> refused = all.wait();
-    ASSERT_FALSE(refused);
-    EXPECT_NE(refused.error().detail.find("upgrade these nodes first: n11"), std::string::npos);
 }
 
 TEST(LostMajorityRecovery, AnAcceptedRecoveryCompletesAfterACrashEvenIfTheRemovedNodesReturnFirst) {

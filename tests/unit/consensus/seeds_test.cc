@@ -35,7 +35,6 @@ public:
         all_.faults.crash = random.below(3) * 60'000;
         for (auto& voter : all_.seated) {
             if (seed % 2 == 0) voter->rules.bytes_per_window = 1;
-            if (seed % 5 == 0 && voter->id.value % 2 == 0) voter->protocol = wire::protocol_of_decisions - 1;
             voter->start();
         }
     }

@@ -152,7 +152,7 @@ TEST_F(ChangeFeedTest, SwitchingTheFeedOffEndsAWaitAndFailsTheNextCall) {
     ASSERT_TRUE(cluster_.alter({{"changes", "0"}}).ok());
     EXPECT_TRUE(cluster_.at(2).take(ticket));
     EXPECT_EQ(page().failure.value().error.code, Code::unsupported);
-    EXPECT_LT(ledger::protocol_of(cluster_.at(1).ledger->state().agreed), feed::protocol_of_feeds);
+    EXPECT_LT(ledger::format_of(cluster_.at(1).ledger->state().agreed), 1100u);
 }
 
 TEST_F(ChangeFeedTest, ANodeThatIsCutOffDoesNotClaimToHaveCaughtUp) {
@@ -318,12 +318,6 @@ TEST_F(ChangeFeedWithSmallLogs, NoWriteFailsBecauseALogCannotBeWritten) {
     catch_up();
     EXPECT_EQ(copy_.size(), 100u);
     EXPECT_EQ(snapshots_, 2u);
-}
-
-TEST(FeedSetting, IsRejectedWhileAMemberRunsAnOlderRelease) {
-    ClusterOptions options;
-    options.older = {3};
-    EXPECT_FALSE(FeedCluster(options).alter({{"changes", "1h"}}).ok());
 }
 
 }  // namespace

@@ -39,7 +39,7 @@ std::size_t round_trip_size(const Agreed& state) {
 
 TEST(CompactRing, TheMetadataOfAThousandNodesTakesUnder75KBAndLittleMoreDuringAJoin) {
     Agreed state = compact_state(1000, 32'768);
-    EXPECT_EQ(protocol_of(state), 13);
+    EXPECT_EQ(format_of(state), 1000u);
     EXPECT_LT(round_trip_size(state), 75'000u);
     EXPECT_LT(round_trip_size(with_move(state, 1000)), 85'000u);
     state.is_compact = false;

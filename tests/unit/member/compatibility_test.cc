@@ -32,11 +32,29 @@ TEST(CompatibilityCheck, ADifferenceIsDescribedWithTheValuesOfBothNodes) {
     theirs.protocol_min = 1;
     theirs.protocol_max = 4;
     EXPECT_EQ(member::difference(ours, theirs),
-              kit::text("protocol is 6 to ", int{wire::protocol_max},
-                        " on this node and 1 to 4 on the other. That node runs a release ",
-                        "before 0.4.0: upgrade all such nodes to 0.6.0 first, and then to this release"));
-    theirs.protocol_max = 6;
-    EXPECT_EQ(member::difference(ours, theirs), "") << "0.4.0";
+              kit::text("protocol is 17 to ", int{wire::protocol_max},
+                        " on this node and 1 to 4 on the other. That node runs a release before 0.4.0: upgrade all ",
+                        "such nodes to 0.6.0 first, then to 0.16.0, and then to this release"));
+    theirs.protocol_min = 6;
+    theirs.protocol_max = 16;
+    EXPECT_TRUE(member::difference(ours, theirs).ends_with("to 0.16.0 first, and then to this release")) << "0.14.0";
+    theirs.protocol_max = 17;
+    EXPECT_EQ(member::difference(ours, theirs), "") << "0.15.0";
+}
+
+TEST(CompatibilityCheck, ANodeThatIsTooOldIsRejectedByNameAndLearnsOfTheMismatch) {
+    GossipCluster cluster(3);
+    cluster.seeds = {"n1:7"};
+    cluster.add_node(1);
+    wire::RosterEntry old = GossipCluster::entry(2);
+    old.protocol_min = 6;
+    old.protocol_max = 14;
+    cluster.add_node(old);
+    cluster.run(seconds(5));
+    EXPECT_EQ(cluster.at(1).members.entry(NodeId{2}), nullptr);
+    EXPECT_TRUE(cluster.at(1).members.refused()[NodeId{2}].ends_with("to 0.16.0 first, and then to this release"));
+    // The old node does not know the new one, so only a response can have told it.
+    EXPECT_NE(cluster.at(2).members.newest_refusal().find("Upgrade this node first"), std::string::npos);
 }
 
 TEST(CompatibilityCheck, IgnoresUnusedPluginsAndVersionsThatShareADataFormat) {
@@ -80,8 +98,7 @@ TEST(CompatibilityCheck, ANodeThatLacksAResolverCannotFormAClusterButCanStayAMem
     EXPECT_TRUE(member::lacks_resolver(theirs, "mine"));
 }
 
-/// A restarted node first gossips in the oldest protocol, which cannot carry the data formats of its conflict
-/// resolvers.
+/// A restarted node of 0.16.0 first gossips in protocol 6, which cannot carry the formats of its conflict resolvers.
 TEST(CompatibilityCheck, TheResolverFormatsOfARestartedNodeAreUnknownUntilItReportsThem) {
     member::Roster roster(GossipCluster::entry(1), seconds(1));
     wire::RosterEntry said = GossipCluster::entry(2);
@@ -194,8 +211,6 @@ TEST(CompatibilityCheck, AnIncompatibleMemberIsListedAsRefusedOnlyWhileItRuns) {
     EXPECT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(30))) << "its plugins agree again";
 }
 
-/// The nodes first gossip in the oldest protocol, which cannot carry resolver formats. Both must still find the
-/// mismatch.
 TEST(CompatibilityCheck, NodesWithDifferentResolverFormatsRefuseEachOther) {
     GossipCluster cluster(27);
     cluster.seeds = {"n1:7", "n2:7", "n3:7"};

@@ -1,8 +1,8 @@
 // Simulates gossip among many nodes in virtual time, prints measurements, and exits with 1 if one misses its limit.
 //
-//   gossip_scale [DETECTOR [NODES [IDLE_SECONDS [OLDER_PERCENT [SEED]]]]]
+//   gossip_scale [DETECTOR [NODES [IDLE_SECONDS [SEED]]]]
 //
-// The defaults are heartbeat, 1000 nodes, 600 seconds, no older nodes and seed 1. That takes about 2 GB of memory.
+// The defaults are heartbeat, 1000 nodes, 600 seconds and seed 1. That takes about 2 GB of memory.
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -34,23 +34,21 @@ int main(int argc, char** argv) {
         return place < argc ? std::strtoull(argv[place], nullptr, 10) : usual;
     };
     const std::string detector = argc > 1 ? argv[1] : "heartbeat";
-    const std::uint64_t nodes = number(2, 1000), idle_seconds = number(3, 600), older_percent = number(4, 0);
+    const std::uint64_t nodes = number(2, 1000), idle_seconds = number(3, 600);
     const bool is_detector = detector == "heartbeat" || detector == "phi_accrual" || detector == "swim";
-    if (!is_detector || nodes < 6 || nodes > 2048 || idle_seconds == 0 || older_percent > 100) {
-        std::fputs("usage: gossip_scale [heartbeat|phi_accrual|swim [NODES [IDLE_SECONDS [OLDER_PERCENT [SEED]]]]]\n",
-                   stderr);
+    if (!is_detector || nodes < 6 || nodes > 2048 || idle_seconds == 0) {
+        std::fputs("usage: gossip_scale [heartbeat|phi_accrual|swim [NODES [IDLE_SECONDS [SEED]]]]\n", stderr);
         return 2;
     }
     const auto only_if = [](bool applies, double most) { return applies ? std::optional(most) : std::nullopt; };
-    test::LargeCluster cluster(nodes, detector, older_percent, number(5, 1));
+    test::LargeCluster cluster(nodes, detector, number(4, 1));
     bool ok = report_time("all nodes know each other", cluster.await_all_alive());
     cluster.nodes.run(seconds(5));
 
     const test::LargeCluster::Idle idle = cluster.idle(seconds(static_cast<std::int64_t>(idle_seconds)));
     ok &= report("idle: false suspicions", static_cast<double>(idle.state_changes), "", 0);
     ok &= report("idle: sent by the average node", static_cast<double>(idle.mean_bytes) / 1e3, "KB/s");
-    ok &= report("idle: sent by the busiest node", static_cast<double>(idle.most_bytes) / 1e3, "KB/s",
-                 only_if(older_percent == 0, 80));
+    ok &= report("idle: sent by the busiest node", static_cast<double>(idle.most_bytes) / 1e3, "KB/s", 80);
     ok &= report("idle: messages of the average node", static_cast<double>(idle.mean_messages), "/s");
 
     const bool is_timed = detector == "heartbeat";

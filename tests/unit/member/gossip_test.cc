@@ -57,16 +57,16 @@ TEST(Gossip, WhatAnOlderNodeCannotPassOnStaysAsItWasKnown) {
     cluster.add_node(older);
     cluster.add_node(2);
     cluster.add_node(3);
-    cluster.at(3).members.self().http_at = "n3:7315";
+    cluster.at(3).members.self().resources = {.is_reported = true, .disk_reads = 7};
     ASSERT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(10)));
     cluster.run(seconds(10));
-    EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->http_at, "n3:7315");
-    EXPECT_EQ(cluster.at(1).members.entry(NodeId{3})->http_at, "") << "it is told in its own protocol";
+    EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->resources.disk_reads, 7u);
+    EXPECT_EQ(cluster.at(1).members.entry(NodeId{3})->resources.disk_reads, 0u) << "it is told in its own protocol";
     // From now on node 2 hears of node 3 only through node 1.
     cluster.cut_both(2, 3);
     for (int second = 0; second < 5; ++second) {
         cluster.run(seconds(1));
-        EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->http_at, "n3:7315");
+        EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->resources.disk_reads, 7u);
     }
 }
 

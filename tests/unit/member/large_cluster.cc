@@ -14,7 +14,7 @@ std::string address_of(std::uint64_t node, int port) {
     return kit::text("10.20.", 100 + node / 100, ".", 100 + node % 100, ":", port);
 }
 
-wire::RosterEntry seasoned_entry(std::uint64_t node, std::uint32_t start, std::uint64_t older_percent) {
+wire::RosterEntry seasoned_entry(std::uint64_t node, std::uint32_t start) {
     wire::RosterEntry entry = GossipCluster::entry(node, (1u << 16) + start);
     entry.heartbeat = 2'600'000;
     entry.name = kit::text("ashlar-node-", node);
@@ -30,7 +30,6 @@ wire::RosterEntry seasoned_entry(std::uint64_t node, std::uint32_t start, std::u
     entry.counters = entry.data_bytes = entry.disk_free_bytes = std::uint64_t{1} << 38;
     entry.convergence_age = seconds(100);
     entry.clients.reads = entry.clients.writes = std::string(wire::client_times_max, 'h');
-    if (node * older_percent % 100 < older_percent) entry.protocol_max = 12;
     return entry;
 }
 
@@ -44,14 +43,13 @@ DetectorMaker detector_named(const std::string& name) {
 
 }  // namespace
 
-LargeCluster::LargeCluster(std::uint64_t count, const std::string& detector, std::uint64_t older_percent,
-                           std::uint64_t seed)
-    : nodes(seed), older_percent_(older_percent), random_(seed) {
+LargeCluster::LargeCluster(std::uint64_t count, const std::string& detector, std::uint64_t seed)
+    : nodes(seed), random_(seed) {
     nodes.make = detector_named(detector);
     nodes.counts_by_name = false;
     nodes.seeds = {address_of(1, 7314), address_of(2, 7314), "seed.example:7314"};
     for (std::uint64_t node = 1; node <= count; ++node) {
-        nodes.add_node(seasoned_entry(node, 1, older_percent));
+        nodes.add_node(seasoned_entry(node, 1));
         running_.push_back(node);
     }
 }
@@ -130,7 +128,7 @@ std::int64_t LargeCluster::live_marked_down() {
 
 void LargeCluster::restart_killed() {
     for (std::uint64_t node : std::exchange(killed_, {})) {
-        nodes.add_node(seasoned_entry(node, 2, older_percent_));
+        nodes.add_node(seasoned_entry(node, 2));
         running_.push_back(node);
     }
 }

@@ -13,8 +13,8 @@ namespace ashlar::test {
 /// A simulated cluster whose gossip entries are as large as those of nodes that have served clients for a month.
 class LargeCluster {
 public:
-    /// `detector` names the failure detector plugin. `older_percent` percent of the nodes use the older protocol 12.
-    LargeCluster(std::uint64_t nodes, const std::string& detector, std::uint64_t older_percent, std::uint64_t seed);
+    /// `detector` names the failure detector plugin.
+    LargeCluster(std::uint64_t nodes, const std::string& detector, std::uint64_t seed);
 
     /// Runs until every running node finds all running nodes alive, and returns how long that took.
     std::optional<Duration> await_all_alive();
@@ -39,7 +39,6 @@ public:
 private:
     std::optional<Duration> poll(const std::function<bool()>& is_done);
 
-    std::uint64_t older_percent_;
     sim::SeededRandom random_;
     std::vector<std::uint64_t> running_, killed_;
 };

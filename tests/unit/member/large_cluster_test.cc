@@ -12,7 +12,7 @@ class GossipAmongAHundredNodes : public ::testing::TestWithParam<const char*> {}
 
 TEST_P(GossipAmongAHundredNodes, NoLiveNodeIsSuspectedAndKilledNodesAreMarkedDown) {
     const bool is_timed = std::string(GetParam()) == "heartbeat";
-    LargeCluster cluster(100, GetParam(), 0, 1);
+    LargeCluster cluster(100, GetParam(), 1);
     ASSERT_TRUE(cluster.await_all_alive());
     const LargeCluster::Idle idle = cluster.idle(seconds(15));
     EXPECT_EQ(idle.state_changes, 0u);
@@ -27,16 +27,6 @@ TEST_P(GossipAmongAHundredNodes, NoLiveNodeIsSuspectedAndKilledNodesAreMarkedDow
 
 INSTANTIATE_TEST_SUITE_P(Each, GossipAmongAHundredNodes, ::testing::Values("heartbeat", "phi_accrual", "swim"),
                          [](const auto& one) { return std::string(one.param); });
-
-TEST(MixedProtocols, AHundredNodesSuspectNoLiveNodeAndMarkKilledNodesDown) {
-    LargeCluster cluster(100, "heartbeat", 50, 2);
-    ASSERT_TRUE(cluster.await_all_alive());
-    EXPECT_EQ(cluster.idle(seconds(10)).state_changes, 0u);
-    const auto took = cluster.kill(10);
-    ASSERT_TRUE(took);
-    EXPECT_LE(*took, seconds(15));
-    EXPECT_EQ(cluster.live_marked_down(), 0);
-}
 
 /// Twenty nodes that use the gossip protocol for large clusters. Each node gossips its full entry every 20 rounds, and
 /// a suspected node is reported by four of its peers.
@@ -175,17 +165,6 @@ TEST_F(LargeClusterGossip, TheClockSkewWarningEndsSoonAfterTheClockIsCorrected) 
     EXPECT_NE(cluster.at(4).members.clock_problem().find("n3 ("), std::string::npos);
     cluster.clocks.clear();
     EXPECT_TRUE(all_see(0, seconds(40), [](TestNode& node) { return node.members.clock_problem().empty(); }));
-}
-
-TEST_F(LargeClusterGossip, ANodeWithAnOlderProtocolJoinsAndSuspectsNoPeer) {
-    wire::RosterEntry older = GossipCluster::entry(count + 1);
-    older.protocol_max = 12;
-    TestNode& joined = cluster.add_node(older);
-    cluster.run(seconds(10));
-    const std::uint64_t changes = joined.members.changes();
-    cluster.run(seconds(30));
-    EXPECT_TRUE(cluster.all_well());
-    EXPECT_EQ(joined.members.changes(), changes);
 }
 
 TEST(SmallClusterGossip, SpreadsStatisticsWithEveryHeartbeat) {

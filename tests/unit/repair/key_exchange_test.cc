@@ -10,18 +10,15 @@ namespace {
 
 class GroupRepair : public testing::Test {
 protected:
-    static ClusterOptions cast(std::set<std::uint32_t> older) {
+    static ClusterOptions cast() {
         ClusterOptions out{2, 2};
         out.limits.convergence_target = seconds(3);
         out.limits.group_keys_warn = 1000;
-        out.older = std::move(older);
-        // Members of older releases do not support group_by. Tests with such a member form the key group by giving all
-        // keys the same token.
-        if (out.older.empty()) out.group_by = "/";
+        out.group_by = "/";
         return out;
     }
-    void begin(std::set<std::uint32_t> older = {}) {
-        cluster.emplace(cast(std::move(older)));
+    void begin() {
+        cluster.emplace(cast());
         cluster->hold_back_comparisons();
     }
     /// Stores the keys numbered from `first` up to but excluding `end`, in steps of `step`, on one node only.
@@ -84,23 +81,6 @@ TEST_F(GroupRepair, AGroupInWhichMostKeysDifferIsRepaired) {
     plant(1, 0, 6000, 2);
     plant(2, 0, 6000, 3);
     heal(4000);
-}
-
-TEST_F(GroupRepair, APeerWithAnOlderReleaseExchangesTheWholeKeyGroup) {
-    begin({2});
-    plant(1, 1, 2000);
-    plant(2, 0, 2000);
-    EXPECT_GT(heal(2000), 2'000'000u);
-}
-
-TEST_F(GroupRepair, APeerThatWasDowngradedSinceItsLastGossipExchangesTheWholeKeyGroup) {
-    begin();
-    cluster->change([](std::uint32_t, wire::Message& message) {
-        if (auto* ask = std::get_if<wire::HashRequest>(&message)) ask->slice_bits = 0;
-    });
-    plant(1, 1, 2000);
-    plant(2, 0, 1999);
-    heal(2000);
 }
 
 TEST_F(GroupRepair, TheNameAndSizeOfALargeKeyGroupAreGossipedToAllMembers) {

@@ -356,15 +356,5 @@ TEST(SurveyedDeletes, AMemberAtAnotherEpochBlocksThePurge) {
     EXPECT_FALSE(may_forget(cluster, 1, "key", written));
 }
 
-TEST(SurveyedDeletes, TombstonesArePurgedWithoutASurveyIfAMemberRunsAnOlderRelease) {
-    ClusterOptions options = surveyed();
-    options.older = {5};
-    TestCluster cluster(options);
-    const WallTime written = put_and_remove(cluster);
-    cluster.run(seconds(10));
-    EXPECT_EQ(cluster.said("clear_request"), 0u);
-    EXPECT_TRUE(may_forget(cluster, 1, "key", written));
-}
-
 }  // namespace
 }  // namespace ashlar::test

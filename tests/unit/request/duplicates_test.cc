@@ -157,27 +157,5 @@ TEST(StoredRequestIds, AreNotWrittenIfANodeGeneratedTheIdOrTheClusterHasOnlyOneN
     EXPECT_FALSE(alone.at(1).ledger->state().keeps_request_records);
 }
 
-TEST(StoredRequestIds, AreNotWrittenWhileAMemberRunsAReleaseThatCannotReadThem) {
-    ClusterOptions options;
-    options.older = {3};
-    TestCluster cluster(options);
-    for (const std::uint32_t node : {1u, 2u, 3u}) {
-        ASSERT_TRUE(replace_at(cluster, node, "value", node));
-        EXPECT_TRUE(kit::is_entry(stored_at(cluster, node)));
-        EXPECT_FALSE(cluster.at(node).ledger->state().keeps_request_records);
-    }
-}
-
-TEST(StoredRequestIds, ANodeWhoseReleaseCannotReadThemMayNotJoin) {
-    for (const bool is_older : {false, true}) {
-        ClusterOptions options;
-        if (is_older) options.older = {4};
-        TestCluster cluster(options);
-        const NodeId newcomer{cluster.add()};
-        cluster.run(seconds(120));
-        EXPECT_EQ(cluster.at(1).ledger->state().agreed.member(newcomer) == nullptr, is_older);
-    }
-}
-
 }  // namespace
 }  // namespace ashlar::test

@@ -127,14 +127,6 @@ TEST_F(Listing, AListSucceedsIfTheReplicaChosenToSendTheEntriesFails) {
     EXPECT_EQ(keys(list("ann/"), 1), of_ann);
 }
 
-TEST_F(Listing, TheKeyRangeIsEnforcedEvenIfAnOlderReplicaIgnoresItsEnd) {
-    cluster.change([](std::uint32_t, wire::Message& message) {
-        if (auto* ask = std::get_if<wire::ScanRequest>(&message)) ask->list = ask->digest = false, ask->stop = {};
-    });
-    EXPECT_EQ(keys(list("ann/", "ann/1", "ann/3"), 4), (Keys{"ann/1", "ann/2"}));
-    EXPECT_EQ(keys(list("ann/", "ann/1", "ann/3", true), 1), (Keys{"ann/2", "ann/1"}));
-}
-
 TEST_F(Listing, AKeyGroupWithTheSameNameInAnotherTableIsNotListed) {
     port::CreateTable orders = new_table("orders");
     orders.table.group_by = "0x2f";
@@ -154,19 +146,13 @@ TEST_F(Listing, KeyExplainFindsAKeyAtTheTokenOfItsGroup) {
     EXPECT_EQ(cluster.explain(4, "ann/3").joined.versions.size(), 1u);
 }
 
-TEST(GroupBySetting, IsRejectedIfTheSeparatorIsNotOneByteOrAMemberRunsAnOlderRelease) {
-    ClusterOptions cast;
-    cast.older = {3};
-    TestCluster cluster(cast);
-    const auto refusal = [&cluster](const char* group_by) {
-        port::CreateTable carts = new_table("carts");
-        carts.table.group_by = group_by;
-        const port::Ticket made = cluster.at(1).ask({carts});
-        cluster.run(seconds(2));
-        return cluster.at(1).take(made).value().value();
-    };
-    EXPECT_NE(refusal("::").find("group-by must be a single byte"), std::string::npos);
-    EXPECT_NE(refusal("/").find("node 3"), std::string::npos) << refusal("/");
+TEST(GroupBySetting, IsRejectedIfTheSeparatorIsNotOneByte) {
+    TestCluster cluster(3);
+    port::CreateTable carts = new_table("carts");
+    carts.table.group_by = "::";
+    const port::Ticket made = cluster.at(1).ask({carts});
+    cluster.run(seconds(2));
+    EXPECT_NE(cluster.at(1).take(made).value().value().find("group-by must be a single byte"), std::string::npos);
 }
 
 }  // namespace

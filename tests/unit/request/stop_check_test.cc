@@ -123,17 +123,5 @@ TEST(StopCheck, UndeliveredHintsPreventStoppingTheNodeThatStoresThemOrAnotherRep
     EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
 }
 
-TEST(StopCheck, AMemberOfAnOlderReleaseCountsTowardsTheQuorumOnlyIfItGossipedRecently) {
-    TestCluster cluster(ClusterOptions{.older = {3}});
-    const server::StopReport report = stop_report(cluster, 1, {2});
-    EXPECT_EQ(kit::joined(report.reasons), "");
-    EXPECT_NE(kit::joined(report.notes).find("earlier release"), std::string::npos);
-    EXPECT_EQ(cluster.said("condition_request"), 1u);
-    cluster.silence(1, 3);
-    cluster.silence(2, 3);
-    cluster.run(seconds(5));
-    EXPECT_NE(stop_reasons(cluster, 1, {2}), "");
-}
-
 }  // namespace
 }  // namespace ashlar::test

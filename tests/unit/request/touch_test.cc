@@ -141,15 +141,6 @@ TEST(TtlExtension, WorksOnASingleNode) {
     EXPECT_EQ(left_at(cluster, 1), 125);
 }
 
-TEST(TtlExtension, ExtendsNothingWhileAMemberRunsAnOlderRelease) {
-    ClusterOptions cast{4};
-    cast.older = {4};
-    TestCluster cluster(cast);
-    ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
-    EXPECT_EQ(left_s(cluster, cluster.call(1, touching())), 10);
-    EXPECT_EQ(touches(cluster, 1, "touches_missed"), 1);
-}
-
 TEST(TtlExtension, ExtendsNothingInAReadOnlyTable) {
     TestCluster cluster(3);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(60))).ok());

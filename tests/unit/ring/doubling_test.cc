@@ -125,7 +125,7 @@ TEST(PartitionDoubling, RejectsAnInvalidPartitionCountAndASecondDoublingInProgre
     Doubled cluster({3, 16, 32});
     for (const std::uint32_t partitions : {1u, 8u, 16u, 48u, 131'072u, ~0u})
         EXPECT_EQ(cluster.doubling(partitions).error().code, Code::invalid_request) << partitions;
-    ASSERT_TRUE(begin_move(cluster.state, cluster.doubling(32).value(), true));
+    ASSERT_TRUE(begin_move(cluster.state, cluster.doubling(32).value()));
     EXPECT_EQ(cluster.doubling(64).error().code, Code::conflict);
 }
 

@@ -176,7 +176,7 @@ TEST(MachinePlacement, TheMetadataUsesANewerFormatOnlyWhileMembersNameTheirMachi
     state.move.spans.push_back(port::RingSpan{0, 0, port::MoveStage::stable, Epoch{2}});
     state.ring = planned(on_machines({2}), next_nodes, &state.move.former[0].ring);
     ledger::name_machines(state, std::vector<std::string>{"m1", "", "m0", "m1"});
-    EXPECT_EQ(ledger::protocol_of(state), 11);
+    EXPECT_EQ(ledger::format_of(state), 800u);
     const Bytes bytes = ledger::encode_agreed(state);
     EXPECT_EQ(ledger::decode_agreed(bytes).value(), state);
     EXPECT_FALSE(ledger::decode_agreed(View(bytes).substr(0, bytes.size() - 1)));

@@ -222,61 +222,24 @@ TEST(WireCodec, EncodingForAnOlderProtocolOmitsNewerFields) {
     EXPECT_FALSE(decode(bytes, heard, 2)) << "within a protocol the bytes are exact";
 }
 
-TEST(WireCodec, FieldsForKeyGroupScansAndRepairsAreSentOnlyFromProtocol11On) {
-    ScanRequest list;
-    list.list = list.digest = true;
-    list.stop = "ann0";
-    FetchRequest fetch;
-    fetch.only = {16, {3, 70'000}};
-    for (const std::uint8_t protocol : {10, 11}) {
-        auto hear = [protocol, bytes = Bytes()]<class M>(const M& said) mutable {
-            Message back = said;
-            bytes.clear();
-            encode(said, bytes, protocol);
-            EXPECT_TRUE(decode(bytes, back, protocol));
-            return std::get<M>(back);
-        };
-        EXPECT_EQ(hear(list).stop, protocol == 11 ? "ann0" : "");
-        EXPECT_EQ(hear(list).digest, protocol == 11);
-        EXPECT_EQ(hear(fetch).only.slices, protocol == 11 ? fetch.only.slices : std::vector<std::uint32_t>());
-    }
-}
-
-TEST(Wire, IncrementsAreSentOnlyFromProtocol12On) {
+TEST(Wire, AnIncrementAndItsResultAreDecodedAsTheyWereSent) {
     serial::SerialRequest request;
     request.kind = serial::SerialRequest::Kind::increment;
     request.key = EntryKey{4, TableId{3}, "key"};
     request.increment = {-5, -9, 7, true};
+    request.increment.adds_ttl = true;
     serial::SerialResponse response;
     response.result = {IncrementResult::Outcome::out_of_bounds, -6};
-    Bytes asked, answered, older;
+    Bytes asked, answered;
     Message heard;
-    encode(request, asked, 12);
-    ASSERT_TRUE(decode(asked, heard, 12));
+    encode(request, asked);
+    ASSERT_TRUE(decode(asked, heard));
     const Increment got = wire::get_if<serial::SerialRequest>(heard)->increment;
     EXPECT_EQ(std::tuple(got.amount, got.min, got.max, got.only_existing), std::tuple(-5, -9, 7, true));
-    EXPECT_FALSE(is_known(request, 11));
-    EXPECT_FALSE(decode(asked, heard, 11));
-    encode(response, answered, 12);
-    ASSERT_TRUE(decode(answered, heard, 12));
+    EXPECT_TRUE(got.adds_ttl);
+    encode(response, answered);
+    ASSERT_TRUE(decode(answered, heard));
     EXPECT_EQ(wire::get_if<serial::SerialResponse>(heard)->result, response.result);
-    encode(response, older, 11);
-    ASSERT_TRUE(decode(older, heard, 11));
-    EXPECT_EQ(wire::get_if<serial::SerialResponse>(heard)->result, IncrementResult{});
-}
-
-TEST(WireCodec, AnIncrementAddsATtlOnlyFromProtocol16On) {
-    serial::SerialRequest request;
-    request.kind = serial::SerialRequest::Kind::increment;
-    request.key = EntryKey{4, TableId{3}, "key"};
-    request.increment.adds_ttl = true;
-    for (const std::uint8_t protocol : {15, 16}) {
-        Bytes bytes;
-        Message heard;
-        encode(request, bytes, protocol);
-        ASSERT_TRUE(decode(bytes, heard, protocol));
-        EXPECT_EQ(wire::get_if<serial::SerialRequest>(heard)->increment.adds_ttl, protocol == 16);
-    }
 }
 
 TEST(WireCodec, ReasonsAndQuestionsAboutRetriesAreSentOnlyFromProtocol18On) {
@@ -300,23 +263,15 @@ TEST(WireCodec, ReasonsAndQuestionsAboutRetriesAreSentOnlyFromProtocol18On) {
     }
 }
 
-TEST(WireCodec, WaitTimesForTheSlowLogAreSentOnlyFromProtocol13On) {
+TEST(WireCodec, AResponseCarriesItsLongestWait) {
     const WriteResponse said{Ref{2}, {}, true, {{WaitCause::disk, NodeId{3}, {}, milliseconds(40)}, milliseconds(41)}};
-    for (const std::uint8_t protocol : {12, 13}) {
-        Bytes bytes;
-        encode(said, bytes, protocol);
-        Message heard = said;
-        ASSERT_TRUE(decode(bytes, heard, protocol));
-        const Waited& waited = std::get<WriteResponse>(heard).waited;
-        EXPECT_EQ(waited.longest.cause, protocol == 13 ? WaitCause::disk : WaitCause::none);
-        EXPECT_EQ(waited.total.us, protocol == 13 ? 41'000 : 0);
-        EXPECT_EQ(is_known(server::SlowLogRequest{}, protocol), protocol == 13);
-    }
-}
-
-TEST(WireCodec, FeedMessagesAreSentOnlyFromProtocol14On) {
-    EXPECT_FALSE(is_known(feed::LogRequest{}, 13));
-    EXPECT_TRUE(is_known(feed::WriteNotice{}, 14));
+    Bytes bytes;
+    encode(said, bytes, protocol_min);
+    Message heard;
+    ASSERT_TRUE(decode(bytes, heard, protocol_min));
+    const Waited& waited = std::get<WriteResponse>(heard).waited;
+    EXPECT_EQ(waited.longest.cause, WaitCause::disk);
+    EXPECT_EQ(waited.total.us, 41'000);
 }
 
 TEST(WireFrame, AnUnsupportedOldProtocolIsReadOnlyForGreetingsAndGossip) {
@@ -324,7 +279,7 @@ TEST(WireFrame, AnUnsupportedOldProtocolIsReadOnlyForGreetingsAndGossip) {
         const bool is_gossip = std::holds_alternative<Greeting>(message) ||
                                std::holds_alternative<GossipDigest>(message) ||
                                std::holds_alternative<GossipDelta>(message);
-        for (const std::uint8_t protocol : {1, 5}) {
+        for (const std::uint8_t protocol : {1, 6, 16}) {
             Bytes frame, said;
             FrameWriter(Sender{NodeId{7}, 3}, 9, protocol).take(frame);
             encode(message, said, protocol);
@@ -340,7 +295,7 @@ TEST(WireFrame, AnUnsupportedOldProtocolIsReadOnlyForGreetingsAndGossip) {
             if (is_gossip)
                 EXPECT_TRUE(reader->next(heard) && number_of(heard) == number_of(message));
             else
-                EXPECT_TRUE(reader.error().detail.ends_with("to 0.6.0 first, and then to this release"));
+                EXPECT_TRUE(reader.error().detail.find("to 0.16.0") != std::string::npos);
         }
     }
 }

@@ -15,15 +15,10 @@ constexpr std::size_t clear_checks_most = 4;
 
 }  // namespace
 
-bool ClearSurvey::takes_part(NodeId node) const {
-    const wire::RosterEntry* entry = tools_.members.entry(node);
-    return entry != nullptr && entry->protocol_max >= wire::protocol_of_clear_surveys;
-}
-
 bool ClearSurvey::is_in_use() const {
     const std::vector<Member>& members = tools_.catalogue.ring()->members;
-    return members.size() >= std::max(tools_.limits.survey_from, 2u) && takes_part(self()) &&
-           std::ranges::all_of(members, [this](const Member& member) { return takes_part(member.node); });
+    return members.size() >= std::max(tools_.limits.survey_from, 2u) &&
+           std::ranges::all_of(members, [this](const Member& member) { return is_known(member.node); });
 }
 
 void ClearSurvey::request(const port::Turn& turn, Then then) {
@@ -35,7 +30,7 @@ void ClearSurvey::request(const port::Turn& turn, Then then) {
 }
 
 void ClearSurvey::ask(const port::Turn& turn, NodeId node, bool of_all, Then then) {
-    if (!takes_part(node)) return then(turn, Clearance{{}, {node}});
+    if (!is_known(node)) return then(turn, Clearance{{}, {node}});
     tools_.requests.ask(turn, node, port::Channel::background, wire::ClearRequest{{}, epoch(), turn.now.wall, of_all},
                         [node, then = std::move(then)](const port::Turn& later, const wire::Message* message) {
                             const auto response = response_in<wire::ClearResponse>(message);
@@ -50,7 +45,7 @@ void ClearSurvey::hear(const port::Turn& turn, NodeId from, const wire::ClearReq
                                response);
     };
     // If gossip has not brought the sender's address yet, the request is dropped and the sender retries.
-    if (!takes_part(from)) return;
+    if (!is_known(from)) return;
     Result<void> admitted = tools_.fence.admit_epoch(turn, from, ask.epoch);
     if (is_stopped_) admitted = fail(Code::closed, "this node is stopping");
     if (admitted && !ask.of_all && checks_ >= clear_checks_most)

@@ -30,7 +30,7 @@ public:
 
     explicit ClearSurvey(RoundTools& tools) : tools_(tools) {}
 
-    /// Whether the cluster uses surveys, which it does if it has Limits::survey_from members and all support them.
+    /// Whether the cluster uses surveys, which it does if it has Limits::survey_from members and all are known.
     bool is_in_use() const;
     /// Calls `then` with the result of a survey that begins after this call. Only one call may be open at a time.
     void request(const port::Turn& turn, Then then);
@@ -46,7 +46,8 @@ private:
     };
     NodeId self() const { return tools_.members.self().node; }
     Epoch epoch() const { return tools_.catalogue.ring()->epoch; }
-    bool takes_part(NodeId node) const;
+    /// Whether gossip has brought the address of the node since this node started.
+    bool is_known(NodeId node) const { return tools_.members.entry(node) != nullptr; }
     void ask(const port::Turn& turn, NodeId node, bool of_all, Then then);
     void check_self(const port::Turn& turn, WallTime as_of, Then then);
 

@@ -39,12 +39,6 @@ int further_bits(const Difference& found, const std::vector<TokenContent>& mine,
 
 }  // namespace
 
-bool KeyExchange::pays(const RoundTools& tools, NodeId peer, std::uint32_t keys) {
-    const wire::RosterEntry* entry = tools.members.entry(peer);
-    return keys > tools.limits.keys_fetched_whole && entry != nullptr &&
-           std::min(entry->protocol_max, tools.members.self().protocol_max) >= wire::protocol_of_slices;
-}
-
 void KeyExchange::begin(const port::Turn& turn) {
     compare(turn, {}, cut_bits_most);
 }
@@ -71,15 +65,11 @@ void KeyExchange::compare(const port::Turn& turn, const wire::KeySlices& within,
 
 void KeyExchange::compare_slices(const port::Turn& turn, std::uint8_t bits, const std::vector<TokenContent>& mine,
                                  const wire::HashResponse& theirs) {
-    // If the peer ignored the slices, it has been downgraded to a release without them, so exchange the whole token.
-    if (theirs.slice_bits != bits) {
-        task_->differ(peer_, 1);
-        return exchange(turn, wire::KeySlices{}, wire::KeySlices{});
-    }
     const auto& sums = theirs.tokens;
     const bool sorted = std::ranges::adjacent_find(sums, std::greater_equal<>(), &wire::TokenSum::token) == sums.end();
     const Difference found = difference(mine, sums, ~Token{0});
-    if (!sorted || (!sums.empty() && sums.back().token >> bits != 0) || found.size() > wire::slices_max)
+    if (theirs.slice_bits != bits || !sorted || (!sums.empty() && sums.back().token >> bits != 0) ||
+        found.size() > wire::slices_max)
         return end(turn, fail(Code::corrupt, "a replica sent hashes of keys that were not requested"));
     ++task_->tally.ranges_compared;
     if (const int more = further_bits(found, mine, bits))

@@ -15,9 +15,6 @@ class KeyExchange : public PeerStep, public std::enable_shared_from_this<KeyExch
 public:
     KeyExchange(const PeerStep& parent, Token token, Done done) : PeerStep(parent, std::move(done)), token_(token) {}
 
-    /// Whether it is supported and cheaper to compare a token's keys by hash slices than to fetch them all. `keys` is
-    /// the number of keys that this node holds for the token.
-    static bool pays(const RoundTools& tools, NodeId peer, std::uint32_t keys);
     void begin(const port::Turn& turn);
 
 private:

@@ -157,7 +157,7 @@ void PeerExchange::compare_token_hashes(const port::Turn& turn, const DifferingP
     Difference found = difference(mine.tokens, theirs.tokens, through);
     std::erase_if(found.both, [&](Token token) {
         const Content& held = std::ranges::lower_bound(mine.tokens, token, {}, &TokenContent::token)->content;
-        if (!KeyExchange::pays(tools_, peer_, held.keys)) return false;
+        if (held.keys <= tools_.limits.keys_fetched_whole) return false;
         large_.push_back(token);
         return true;
     });

@@ -86,10 +86,7 @@ void RightsSurvey::ask(const port::Turn& turn, bool with_users, Instant deadline
     question.found.answers[state.name] = own(now, question.request);
     for (const Member& member : state.agreed.members()) {
         if (member.node == state.node || std::ranges::binary_search(state.agreed.move.dead, member.node)) continue;
-        const wire::RosterEntry* entry = members_.entry(member.node);
-        if (entry != nullptr && !wire::is_known(question.request, entry->protocol_max))
-            question.found.older.push_back(entry->name);
-        else if (entry == nullptr || members_.state(member.node) == PeerState::down)
+        if (members_.state(member.node) == PeerState::down)
             question.found.silent.push_back(name_of(member.node));
         else
             question.awaited.insert(member.node);
@@ -100,8 +97,7 @@ void RightsSurvey::ask(const port::Turn& turn, bool with_users, Instant deadline
         const bool has_left = entry.epoch.value != 0 && state.agreed.member(entry.node) == nullptr;
         const bool serves = !entry.stopping && seen.state != PeerState::down && !state.agreed.has_lost(entry.node);
         if (with_users || !has_left || !serves || entry.node == state.node) continue;
-        if (wire::is_known(question.request, entry.protocol_max) &&
-            entry.protocol_max >= ledger::protocol_of(state.agreed))
+        if (entry.protocol_max >= ledger::protocol_of(state.agreed))
             question.awaited.insert(entry.node);
         else
             question.found.silent.push_back(entry.name);
@@ -139,10 +135,8 @@ void RightsSurvey::report_weakness(const port::Turn& turn) {
     const wire::RightsResponse report = own(turn.now.steady, unasked);
     const ledger::State& state = changes_.state();
     for (const Member& member : state.agreed.members()) {
-        const wire::RosterEntry* entry = members_.entry(member.node);
-        if (member.node == state.node || entry == nullptr || members_.state(member.node) == PeerState::down) continue;
-        if (wire::is_known(unasked, entry->protocol_max))
-            (void)turn.effects.send(members_.peer(member.node, port::Channel::link), port::Channel::link, report);
+        if (member.node == state.node || members_.state(member.node) == PeerState::down) continue;
+        (void)turn.effects.send(members_.peer(member.node, port::Channel::link), port::Channel::link, report);
     }
 }
 

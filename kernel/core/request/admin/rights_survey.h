@@ -1,10 +1,10 @@
 // Asks all members which permissions they enforce and who uses them, and answers the same question from other nodes.
 //
 // A member with older metadata catches up and is asked again. Members that are down or do not respond in time are
-// reported as silent, and those that run a release without permissions as older.
+// reported as silent.
 //
 // A member with a security weakness (access/security_warnings.h) also reports it unasked, in a response whose reference
-// matches no request. Earlier releases ignore such a response. Event loop only.
+// matches no request. Event loop only.
 #pragma once
 
 #include <algorithm>
@@ -24,9 +24,8 @@ namespace ashlar::request {
 struct Survey {
     std::map<std::string, wire::RightsResponse> answers;  ///< By member name, including this node.
     std::vector<std::string> silent;
-    std::vector<std::string> older;  ///< The members that run a release without permissions.
 
-    std::size_t members() const { return answers.size() + silent.size() + older.size(); }
+    std::size_t members() const { return answers.size() + silent.size(); }
     /// Sums the ungranted requests of all members by user and table. Tables that `state` lacks are left out.
     std::vector<port::UnnamedUse> uses(const ledger::Agreed& state) const;
     std::set<std::string> users() const;

@@ -55,11 +55,6 @@ void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequ
             fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why"));
     if (!has_room(turn, request.ticket)) return;
     survey_.ask(turn, true, request.deadline, [=, this](const port::Turn& asked, const Survey& members) {
-        if (!members.older.empty())
-            return port::refuse(asked, request.ticket,
-                                fail(Code::unsupported, members.older.front() +
-                                                            " runs 0.6.0 or older, which does not support this "
-                                                            "setting and would allow all access: upgrade it first"));
         const auto notes = std::make_shared<std::vector<std::string>>();
         // The check runs within the edit, because another operator may have changed the metadata meanwhile.
         Edit checked = [=, this, now = survey_.slowest_clock(asked.now.wall)](ledger::Agreed& state) -> Result<void> {

@@ -38,10 +38,7 @@ void Waits::note_long_response(const port::Turn& turn, Instant sent, NodeId from
                                const member::Members& members) {
     // A response from this node itself, as the leader of a serial table's key, involves no network.
     if (from == members.self().node) return note_long(turn, sent, {wire::WaitCause::queue}, theirs);
-    const wire::RosterEntry* entry = members.entry(from);
-    const bool accounts = entry != nullptr && entry->protocol_max >= wire::protocol_of_waits;
-    note_long(turn, sent, {accounts ? wire::WaitCause::network : wire::WaitCause::unknown, from},
-              {theirs.longest.seen_at(from), theirs.total});
+    note_long(turn, sent, {wire::WaitCause::network, from}, {theirs.longest.seen_at(from), theirs.total});
 }
 
 void Waits::note_long_sync(const port::Turn& turn, Instant since, const tables::WritePause& pause, NodeId self,

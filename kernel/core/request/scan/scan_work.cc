@@ -19,8 +19,6 @@ Result<void> ScanWork::walk() {
         }
         const EntryKey key = gathered_->key();
         ++result.looked;
-        // Replicas older than protocol 11 ignore the scan's end key, so it is enforced here.
-        if (keys.is_list && is_behind_stop(key.key, keys.stop(reverse_), reverse_)) return {};
         if (!keys.holds(key.key)) continue;
         if (auto read = resolver_.read(gathered_->entry(), now_, reading); !read) return read;
         if (reading.values == 0 && !filter_.with_removed) continue;

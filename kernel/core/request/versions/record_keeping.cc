@@ -13,12 +13,10 @@ constexpr Duration fallen_silent_after = milliseconds(300);
 
 }  // namespace
 
-bool RecordKeeping::is_on(Instant now, bool also_alone) {
+bool RecordKeeping::is_on(Instant, bool also_alone) {
     const ledger::State& state = changes_.state();
     if (state.addresses.empty() && !state.agreed.move.any()) return also_alone && state.agreed.ring.members.size() == 1;
-    if (!state.keeps_request_records) return false;
-    look(now);
-    return !has_older_member_;
+    return state.keeps_request_records;
 }
 
 bool RecordKeeping::is_in_doubt(Instant now, const Walk& walk) const {
@@ -42,10 +40,6 @@ void RecordKeeping::look(Instant now) {
     if (now < look_at_) return;
     look_at_ = now + members_look_pause;
     const ledger::State& state = changes_.state();
-    // Checks again for old members, since one may have been downgraded after the cluster enabled request records.
-    has_older_member_ = std::ranges::any_of(state.addresses, [](const ledger::Address& noted) {
-        return noted.protocol != 0 && noted.protocol < ledger::protocol_of_request_records;
-    });
     if (state.agreed.move.any()) return;
     Duration oldest{0};
     for (const Member& member : state.agreed.ring.members) {

@@ -22,7 +22,7 @@ public:
     RecordKeeping(const ledger::Changes& changes, const member::Members& members, const port::Limits& limits)
         : changes_(changes), members_(members), limits_(limits) {}
 
-    /// Whether writes store their request IDs, as they do if there are other nodes and all of them support this.
+    /// Whether writes store their request IDs, as they do if there are other nodes.
     /// With `also_alone`, the result is true for a standalone node too.
     bool is_on(Instant now, bool also_alone);
     /// Whether one of the key's replicas has just stopped responding. Clients may then retry writes that it applied.
@@ -37,7 +37,6 @@ private:
     const member::Members& members_;
     const port::Limits& limits_;
     Instant look_at_{0};
-    bool has_older_member_ = false;
     std::optional<Instant> delivered_;  ///< All writes from before this time have reached their replicas.
 };
 

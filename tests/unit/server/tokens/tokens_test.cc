@@ -134,7 +134,6 @@ TEST_F(TokenAuthentication, TheNodeRejectsARequestWhoseTokenIsRevokedAfterItsHea
 
 TEST_F(TokenAuthentication, TheMetadataNeedsTheNewFormatOnlyWhileItHasTokens) {
     EXPECT_EQ(ledger::format_of(guard_.agreed()), 1500u);
-    EXPECT_EQ(ledger::protocol_of(guard_.agreed()), 17);
     EXPECT_TRUE(*ledger::decode_agreed(ledger::encode_agreed(guard_.agreed())) == guard_.agreed());
     alter({{"tokens", ""}, {"revoked", shop_.revocation()}});
     EXPECT_EQ(ledger::format_of(guard_.agreed()), 700u);
