@@ -19,11 +19,9 @@ const (
 	adminPause          = 100 * time.Millisecond // the pause between two rounds of attempts
 )
 
-// releasedWithoutExpiry has the bundled resolvers whose values never expire. Nodes before 0.9.0 would create such a table with a TTL, and
-// its CRDTs would ignore the TTL.
+// releasedWithoutExpiry has the bundled resolvers whose values never expire. Releases before 0.9.0 have created such tables with a TTL,
+// which is now refused.
 var releasedWithoutExpiry = map[string]bool{"crdt": true}
-
-const ttlCheckSince = 8 // the first API version in which a node refuses such a table itself
 
 // NewTable holds the settings for CreateTable.
 type NewTable struct {
@@ -99,16 +97,11 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 	}
 }
 
-// mayCreateWithTTL handles the creation of a CRDT table with a TTL, which nodes before 0.9.0 allowed. It reports whether to send the request
-// to a node. If the table exists already, it returns false without an error, so that an application that creates the table at every start
-// keeps working. Otherwise it returns ErrRejected if a node is too old to refuse the table itself.
+// mayCreateWithTTL reports whether to ask a node for a CRDT table with a TTL. That is not the case if the table exists already, so that an
+// application that creates the table at every start keeps working.
 func (s *Store) mayCreateWithTTL(l *limit, name string) (bool, error) {
 	if _, err := s.Table(name).readContext(l, "-"); !errors.Is(err, ErrRejected) {
 		return false, err
-	}
-	if s.caller.hasNodeBefore(ttlCheckSince) {
-		return false, rejected("table %s was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. "+
-			"Leave out the TTL, or keep counters that must expire in a serial table", name)
 	}
 	return true, nil
 }
@@ -163,8 +156,7 @@ func (c *caller) createTable(l *limit, port *node, name string, how NewTable) (b
 	return bad, true, err
 }
 
-// write begins the request, and returns the ID of its timeout field. Only set_table supports key groups, but older nodes lack that call, so
-// create_table is used whenever possible.
+// write begins the request, and returns the ID of its timeout field. Only set_table supports key groups.
 func (how NewTable) write(w *writer, number int32, name string) int {
 	seconds := int64(math.Ceil(time.Duration(how.TTL).Seconds()))
 	if how.GroupBy == "" {

@@ -36,6 +36,7 @@ type found struct {
 
 	degraded, hasDegraded bool // the node's flag for a degraded read, and whether it has sent one
 	lacksOwners           bool // whether fewer replicas responded than the consistency level required
+	hasNoOwners           bool // whether only fallback nodes responded
 }
 
 // mayHaveMissedKey reports whether a degraded read has found nothing, which is no evidence that there is nothing to remove.
@@ -44,12 +45,26 @@ func (f *found) mayHaveMissedKey() bool { return len(f.versions) == 0 && f.isDeg
 // isDegraded reports whether fallback nodes made up the quorum of a read. Nodes before 1.0.0 do not send the flag.
 func (f *found) isDegraded() bool { return f.degraded || !f.hasDegraded && f.lacksOwners }
 
+// partialRead returns an error if a node before 1.0.0, which sends no flag for degraded reads, has returned a CRDT or a missing key from
+// fallback nodes alone. Later nodes fail such a read as unavailable, and so does the library.
+func (f *found) partialRead() *failure {
+	if f.hasDegraded || !f.hasNoOwners {
+		return nil
+	}
+	for _, one := range f.versions {
+		if one.kind == "" || one.kind == "plain" {
+			return nil
+		}
+	}
+	return &failure{code: CodeUnavailable,
+		detail: "no replica of the key is reachable, and only a replica can return a CRDT or report that a key does not exist"}
+}
+
 // failure is an error that a node has returned, decoded from the Thrift struct StoreError.
 type failure struct {
 	code    Code
 	reason  Reason
 	detail  string
-	safe    bool
 	afterMs int
 	landed  bool
 	timing  *Timing
@@ -111,7 +126,7 @@ func (r *reader) response(call string) (f found) {
 		case at.context:
 			f.context = r.bytes()
 		case at.epoch:
-			f.epoch, f.timing, f.lacksOwners = r.achieved()
+			r.achieved(&f)
 		case at.degraded:
 			f.degraded, f.hasDegraded = r.flag(), true
 		case at.yes:
@@ -155,6 +170,9 @@ func (r *reader) response(call string) (f found) {
 			r.skip()
 		}
 	}
+	if call == "put" && f.hasNoOwners { // A node before 1.0.0 also reports the part of a counter that a fallback node holds.
+		f.sum = nil
+	}
 	return f
 }
 
@@ -184,17 +202,17 @@ func (r *reader) entry() (f found) {
 }
 
 // itemLayout has the Thrift field IDs of a MultiGetItem, a MultiPutItem or a StoreError.
-type itemLayout struct{ status, key, versions, context, code, reason, detail, safe, after, landed, achieved, degraded int }
+type itemLayout struct{ status, key, versions, context, code, reason, detail, after, landed, achieved, degraded int }
 
 var (
 	gotItem = itemLayout{status: multiGetItemStatus, key: multiGetItemKey, versions: multiGetItemValues, context: multiGetItemContext,
-		code: multiGetItemErrorCode, detail: multiGetItemDetail, safe: multiGetItemRetrySafe, after: multiGetItemRetryAfterMs,
+		code: multiGetItemErrorCode, detail: multiGetItemDetail, after: multiGetItemRetryAfterMs,
 		achieved: multiGetItemAchieved, reason: multiGetItemReason, degraded: multiGetItemDegraded}
 	writtenItem = itemLayout{status: multiPutItemStatus, key: multiPutItemKey, context: multiPutItemContext, code: multiPutItemErrorCode,
-		detail: multiPutItemDetail, safe: multiPutItemRetrySafe, after: multiPutItemRetryAfterMs, landed: multiPutItemMayHaveLanded,
+		detail: multiPutItemDetail, after: multiPutItemRetryAfterMs, landed: multiPutItemMayHaveLanded,
 		achieved: multiPutItemAchieved, reason: multiPutItemReason}
 	// A StoreError has no status field, because it always describes a failure.
-	storeError = itemLayout{code: storeErrorErrorCode, detail: storeErrorDetail, safe: storeErrorRetrySafe, after: storeErrorRetryAfterMs,
+	storeError = itemLayout{code: storeErrorErrorCode, detail: storeErrorDetail, after: storeErrorRetryAfterMs,
 		landed: storeErrorMayHaveLanded, achieved: storeErrorAchieved, reason: storeErrorReason}
 )
 
@@ -203,7 +221,6 @@ func (r *reader) item(at *itemLayout) (f found) {
 	if at.status == 0 {
 		f.failure = &bad
 	}
-	landed := -1
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
 		case at.status:
@@ -222,25 +239,22 @@ func (r *reader) item(at *itemLayout) (f found) {
 			bad.reason = Reason(r.text())
 		case at.detail:
 			bad.detail = r.text()
-		case at.safe:
-			bad.safe = r.flag()
 		case at.after:
 			bad.afterMs = r.i32()
 		case at.achieved:
-			_, f.timing, f.lacksOwners = r.achieved()
+			r.achieved(&f)
 			bad.timing = f.timing
 		case at.degraded:
 			f.degraded, f.hasDegraded = r.flag(), true
 		case at.landed:
-			landed = 0
-			if r.flag() {
-				landed = 1
-			}
+			bad.landed = r.flag()
 		default:
 			r.skip()
 		}
 	}
-	bad.landed = landed == 1 || landed < 0 && !bad.safe // Nodes before 0.3.0 do not report may_have_landed.
+	if at == &gotItem && f.failure == nil {
+		f.failure = f.partialRead()
+	}
 	if bad.reason == "" {
 		bad.reason = reasonOfOlderNode(&bad)
 	}
@@ -248,7 +262,7 @@ func (r *reader) item(at *itemLayout) (f found) {
 }
 
 func unknownCall(detail string) *failure {
-	return &failure{code: CodeUnsupported, detail: "the node runs an older release that does not support this call: " + detail, safe: true}
+	return &failure{code: CodeUnsupported, detail: "the node runs an older release that does not support this call: " + detail}
 }
 
 // answer decodes a frame without its length prefix. It calls good to read a successful response, and returns a StoreError as a failure.

@@ -112,7 +112,6 @@ const (
 	multiGetItemAchieved     = 5
 	multiGetItemErrorCode    = 6
 	multiGetItemDetail       = 7
-	multiGetItemRetrySafe    = 8
 	multiGetItemRetryAfterMs = 9
 	multiGetItemReason       = 10
 	multiGetItemDegraded     = 12
@@ -128,7 +127,6 @@ const (
 	multiPutItemAchieved      = 4
 	multiPutItemErrorCode     = 5
 	multiPutItemDetail        = 6
-	multiPutItemRetrySafe     = 7
 	multiPutItemRetryAfterMs  = 8
 	multiPutItemMayHaveLanded = 9
 	multiPutItemReason        = 10
@@ -195,7 +193,6 @@ const (
 	ringRequestAddresses = 2
 
 	ringResponseEpoch         = 2
-	ringResponsePartitioner   = 3
 	ringResponseMembers       = 4
 	ringResponseClaims        = 5
 	ringResponseAddresses     = 6
@@ -237,7 +234,6 @@ const (
 
 	storeErrorErrorCode     = 1
 	storeErrorDetail        = 2
-	storeErrorRetrySafe     = 3
 	storeErrorRetryAfterMs  = 4
 	storeErrorAchieved      = 5
 	storeErrorMayHaveLanded = 6

@@ -22,6 +22,7 @@ const (
 	unreadFor  = time.Minute // how long writes skip the read of the causal context after a read was denied for lack of permission
 	logPause   = time.Minute // the minimum interval between two log lines about a node
 
+	oldestAPI        = 11 // the API version of 0.15.0, the oldest release that this library supports
 	safeRetriesSince = 12 // the first API version in which a marked retry never replaces a newer value
 )
 
@@ -414,6 +415,9 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 	}
 	if bad == nil && c.outdated(out.epoch) {
 		err = c.learn(l, made, out.epoch)
+	}
+	if bad == nil && q.call == "get" {
+		bad = out.partialRead()
 	}
 	n.releaseAfter(made, err)
 	return bad, sent, nil

@@ -77,8 +77,7 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, expiry
 	return out.yes, nil
 }
 
-// onlySerial rejects the call unless the table is serial. The client must check this, because a node of an older release would accept the
-// conditional write in any table, and two concurrent clients could both succeed.
+// onlySerial rejects the call unless the table is serial. In any other table, two concurrent clients could both succeed.
 func (t *Table[T]) onlySerial(l *limit, call, key string) error {
 	if t.isSerial() {
 		return nil

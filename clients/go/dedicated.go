@@ -12,7 +12,6 @@ const (
 	// plus the store's timeout.
 	waitMax    = 10 * time.Second
 	backOffMax = 500 * time.Millisecond
-	waitsSince = 9 // the first API version with wait_for_write and changes
 )
 
 // dedicated is a connection outside the pool, for the long polls of one watch, change feed or lock queue. A long poll would occupy a pooled
@@ -204,9 +203,6 @@ func (d *dedicated) exchange(l *limit, n *node, q *request, trace string, out *f
 	}
 	if q.local && c.ring.Load().remote[made.hello.node] {
 		return nil, 0, &lost{why: "the node is in another data centre", busy: true}
-	}
-	if made.hello.apiVersion < waitsSince {
-		return unknownCall(q.call + " requires version 0.11.0 or later"), 0, nil
 	}
 	made.out.begin(q.call, made.next())
 	q.put(&made.out, &made.hello, l.end, trace)

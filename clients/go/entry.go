@@ -95,8 +95,7 @@ func (s span) expires(w *writer, id int) {
 	}
 }
 
-// exact encodes the request field ttl_ms or touch_ms if the TTL has a fraction of a second. Older nodes ignore these fields, and use the
-// TTL in seconds.
+// exact encodes the request field ttl_ms or touch_ms if the TTL has a fraction of a second.
 func (s span) exact(w *writer, id int) {
 	if s.exactMs > 0 {
 		w.i64(id, s.exactMs)

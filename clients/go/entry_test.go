@@ -8,7 +8,7 @@ import (
 )
 
 // A TTL must never be rounded down to 0 seconds, or the value might not expire.
-func TestATTLIsRoundedUpToWholeSecondsForOlderNodes(t *testing.T) {
+func TestATTLIsRoundedUpToWholeSeconds(t *testing.T) {
 	for ttl, seconds := range map[TTL]int64{60: 1, TTL(time.Millisecond): 1, TTL(time.Second): 1, TTL(1500 * time.Millisecond): 2,
 		TTL(time.Hour): 3600, math.MaxInt64: 9223372037} {
 		before := time.Now()

@@ -10,8 +10,7 @@ import (
 // Counted is the result of an increment.
 type Counted struct {
 	Value int64
-	// ExpiresIn is the key's remaining TTL, by the cluster's clock. It is 0 if the key has no expiry time, or if its leader runs a release
-	// before 0.13.0.
+	// ExpiresIn is the key's remaining TTL, by the cluster's clock. It is 0 if the key has no expiry time.
 	ExpiresIn time.Duration
 }
 
@@ -129,24 +128,10 @@ func (t *Table[T]) IncrementWithExpiry(ctx context.Context, key string, by int64
 		q.after = func(w *writer) { w.flag(incrementRequestAddsTtl) }
 	}
 	out, _, err := t.caller.send(l, q)
-	if unknown, is := err.(*Error); is && unknown.settle != nil && unknown.Code == CodeUnsupported {
-		return settleUnsupported(l, unknown)
-	} else if err != nil {
+	if err != nil {
 		return Counted{}, err
 	}
 	return in.result(out)
-}
-
-// settleUnsupported finds out whether an increment was applied, after its first attempt got no response and its retry reached a node too
-// old for increments. Such a node still supports the settle call, which reports the outcome of the first attempt.
-func settleUnsupported(l *limit, unknown *Error) (Counted, error) {
-	ctx, stop := context.WithDeadline(l.ctx, l.end)
-	defer stop()
-	counted, applied, err := SettleIncrementWithExpiry(ctx, unknown)
-	if err == nil && !applied {
-		err = &Error{Code: CodeUnsupported, Tries: unknown.Tries, kind: ErrRejected, why: "the increment was not applied, because a node does not support it"}
-	}
-	return counted, err
 }
 
 // SettleIncrement finds out, like Settle, whether an Increment that returned ErrOutcomeUnknown was applied. If the increment was applied,

@@ -16,17 +16,11 @@ type Range struct {
 	Limit            int // the maximum number of entries; 0 means no limit
 }
 
-func (r *Range) has(key []byte) bool {
-	return string(key) >= r.From && (r.To == "" || string(key) < r.To)
-}
-
 // cursor holds the progress of a scan. Each page gets the full timeout.
 type cursor struct {
 	Range
 	table    *Table[[]byte]
 	keysOnly bool
-	exact    bool // whether the page token (place) must resume the scan directly after the last entry returned
-	sifts    bool // whether the node returns keys outside the range, as older nodes do
 	place    []byte
 	given    int
 	ended    bool
@@ -51,7 +45,7 @@ func (t *Table[T]) cursor(keys Range, keysOnly bool) *cursor {
 
 func (c *cursor) request() *request {
 	asked := c.Limit - c.given
-	if c.Limit == 0 || c.sifts && !c.exact {
+	if c.Limit == 0 {
 		asked = 0
 	} else if asked > math.MaxInt32 {
 		asked = math.MaxInt32
@@ -98,9 +92,7 @@ func (c *cursor) next(ctx context.Context) (within []found, err error) {
 		return nil, err
 	}
 	for _, one := range out.items {
-		if !c.has(one.key) {
-			c.sifts = true
-		} else if c.Limit == 0 || c.given < c.Limit {
+		if c.Limit == 0 || c.given < c.Limit {
 			within = append(within, one)
 			c.given++
 		}
@@ -122,7 +114,7 @@ func (t *Table[T]) Page(ctx context.Context, keys Range, after string) (entries 
 		return nil, "", rejected("after must be the token that Page returned as next")
 	}
 	var conflict error
-	for c.exact = true; !c.ended; {
+	for !c.ended {
 		some, err := c.next(ctx)
 		if err != nil {
 			return nil, "", err

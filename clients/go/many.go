@@ -20,9 +20,6 @@ type item struct {
 // fitting returns how many of the leading items fit into one request.
 func (h *hello) fitting(items []item) int {
 	most, size := h.frameMax, itemBytes
-	if most == 0 {
-		most = 1 << 20 // Nodes before 0.4.0 do not report their limit.
-	}
 	for at, one := range items {
 		size += len(one.key) + len(one.value) + len(one.context) + itemBytes
 		if at > 0 && (size > most || at == h.batchMax) {

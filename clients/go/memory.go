@@ -215,7 +215,7 @@ func (m *memory) answer(call string, level Consistency, wanted map[int]any) (out
 			}
 			answer, err := m.one(t, strings.TrimPrefix(call, "multi_"), item)
 			if err != nil {
-				answer.failure = &failure{code: CodeInvalidRequest, reason: err.(*Error).reason, detail: err.(*Error).why, safe: true}
+				answer.failure = &failure{code: CodeInvalidRequest, reason: err.(*Error).reason, detail: err.(*Error).why}
 			}
 			out.items = append(out.items, answer)
 		}

@@ -35,9 +35,11 @@ func (t *memoryTable) precedes(a, b string) bool {
 	return a < b
 }
 
-// scan returns one page, whose token contains the last key. It ignores range bounds, because the library filters by them itself.
+// scan returns one page, whose token contains the last key.
 func (t *memoryTable) scan(wanted map[int]any) (out found, err error) {
 	prefix, _ := wanted[scanRequestPrefix].([]byte)
+	from, _ := wanted[scanRequestFromKey].([]byte)
+	to, _ := wanted[scanRequestToKey].([]byte)
 	last, goesOn := wanted[scanRequestPage].([]byte)
 	if goesOn = len(last) > 0; goesOn && !bytes.HasPrefix(last, []byte(pageMark)) {
 		return out, rejected("the page token is not one that a scan returned")
@@ -48,7 +50,8 @@ func (t *memoryTable) scan(wanted map[int]any) (out found, err error) {
 		precedes = func(a, b string) bool { return t.precedes(b, a) }
 	}
 	for key, cell := range t.cells {
-		if strings.HasPrefix(key, string(prefix)) && len(cell.alive()) > 0 && (!goesOn || precedes(string(last), key)) {
+		isWanted := strings.HasPrefix(key, string(prefix)) && key >= string(from) && (len(to) == 0 || key < string(to))
+		if isWanted && len(cell.alive()) > 0 && (!goesOn || precedes(string(last), key)) {
 			versions := cell.found(wanted[scanRequestKeysOnly] == true)
 			out.items = append(out.items, found{key: []byte(key), versions: versions, context: cell.context()})
 		}

@@ -377,6 +377,8 @@ func (n *node) connect(until time.Time) (*connection, *lost) {
 	}
 	switch why = made.greet(n.caller.closing, until); {
 	case why != nil:
+	case made.hello.apiVersion < oldestAPI:
+		why = &lost{why: "the node's release is too old for this library, which needs 0.15.0 or later"}
 	case made.hello.epoch == 0:
 		why = &lost{why: "the node has not joined a cluster yet"}
 	default:

@@ -173,9 +173,6 @@ type ringTable struct {
 	serial    bool
 }
 
-// releasedFunctions has the token functions of the bundled partitioners, for nodes before 0.14.0, which do not report one.
-var releasedFunctions = map[string]string{"equal_partitions": "xxh3", "hash_ring": "xxh3", "ordered": "key_prefix"}
-
 // ring decodes a RingResponse.
 func (r *reader) ring() (out ring) {
 	out.tables = map[string]ringTable{}
@@ -183,10 +180,6 @@ func (r *reader) ring() (out ring) {
 		switch id {
 		case ringResponseEpoch:
 			out.epoch = r.i64()
-		case ringResponsePartitioner:
-			if released := releasedFunctions[r.text()]; out.tokenFunction == "" {
-				out.tokenFunction = released
-			}
 		case ringResponseTokenFunction:
 			out.tokenFunction = r.text()
 		case ringResponseMembers:

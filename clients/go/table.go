@@ -72,7 +72,7 @@ func (t *Table[T]) Name() string { return t.name }
 // TTL is the time to live of a write, such as ashlar.TTL(time.Hour); 0 means no expiry. Without one, Put uses the table's TTL, while Save
 // and Update keep the value's expiry.
 //
-// A TTL is rounded up to a millisecond, or to whole seconds by nodes before 0.13.0. One below a millisecond, and a table's default
+// A TTL is rounded up to a millisecond. One below a millisecond, and a table's default
 // TTL, are always rounded up to whole seconds.
 type TTL time.Duration
 

@@ -50,11 +50,11 @@ func noteTiming(ctx context.Context, timing *Timing) {
 	}
 }
 
-// achieved decodes the Achieved struct of a response, which has the ring's epoch and, if the node reported one, the request's timing.
-// lacksOwners means that fewer replicas responded than the consistency level required.
-func (r *reader) achieved() (epoch int64, timing *Timing, lacksOwners bool) {
+// achieved decodes the Achieved struct of a response into f. It has the ring's epoch, the number of replicas that responded and, if the
+// node reported one, the request's timing.
+func (r *reader) achieved(f *found) {
 	if !r.is(typeStruct) {
-		return 0, nil, false
+		return
 	}
 	var told Timing
 	var owners, needed int
@@ -66,7 +66,7 @@ func (r *reader) achieved() (epoch int64, timing *Timing, lacksOwners bool) {
 		case achievedNeeded:
 			needed = r.i32()
 		case achievedEpoch:
-			epoch = r.i64()
+			f.epoch = r.i64()
 		case achievedServerUs:
 			told.Duration, isTold = time.Duration(r.i64())*time.Microsecond, true
 		case achievedWaitCause:
@@ -80,8 +80,8 @@ func (r *reader) achieved() (epoch int64, timing *Timing, lacksOwners bool) {
 		}
 	}
 	if isTold {
-		timing = new(Timing) // Allocate only if the node reported a timing, which is rare.
-		*timing = told
+		f.timing = new(Timing) // Allocate only if the node reported a timing, which is rare.
+		*f.timing = told
 	}
-	return epoch, timing, owners < needed
+	f.lacksOwners, f.hasNoOwners = owners < needed, owners == 0
 }

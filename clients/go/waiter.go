@@ -6,34 +6,24 @@ import (
 	"time"
 )
 
-// How long to poll after a node has rejected wait_for_write as unsupported. The call is then tried again, in case the node was upgraded.
-const pollFor = 30 * time.Second
-
 // waiter waits until a key or a key group may have changed, for watches and for locks.
 type waiter struct {
 	*dedicated
 	table, key string
 	group      bool
 	mark       []byte
-	pollUntil  time.Time
 }
 
 // wait blocks until the key may have been written since the previous call returned, or until `due` if that is not zero. The first call
-// returns at once. If the long poll fails or the node does not support it, wait only pauses, so that the caller polls.
+// returns at once. If the long poll fails, wait only pauses, so that the caller polls.
 func (k *waiter) wait(ctx context.Context, due time.Time) error {
-	if time.Now().Before(k.pollUntil) {
-		return k.backOff(ctx, due)
-	}
 	for {
 		first := k.mark == nil
 		out, err := k.call(ctx, k.request(due))
 		k.mark = out.page
-		switch known, _ := err.(*Error); {
+		switch {
 		case errors.Is(err, ErrUnavailable):
 			return k.backOff(ctx, due)
-		case known != nil && known.Code == CodeUnsupported:
-			k.pollUntil = time.Now().Add(pollFor)
-			return nil
 		case err != nil || first || out.yes || !due.IsZero() && !time.Now().Before(due):
 			return err
 		}

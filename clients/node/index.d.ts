@@ -28,7 +28,7 @@ export interface CallOptions {
 export interface WriteOptions extends CallOptions {
   /**
    * The TTL in milliseconds; 0 means no expiry. By default `put` uses the table's TTL, while `save` and `update` keep the value's expiry.
-   * It is exact to the millisecond, but nodes before 0.13.0 round it up to whole seconds.
+   * It is exact to the millisecond.
    */
   ttlMs?: number | undefined
   /** The TTL in seconds, as an alternative to `ttlMs`. */
@@ -52,7 +52,7 @@ export interface IncrementOptions extends CallOptions {
 /** The result of `incrementWithExpiry`. */
 export interface Counted<N extends number | bigint = number> {
   value: N
-  /** The milliseconds until the key expires, by the cluster's clock. Undefined if it never does, or if its leader runs a release before 0.13.0. */
+  /** The milliseconds until the key expires, by the cluster's clock. Undefined if it never does. */
   expiresInMs: number | undefined
 }
 

@@ -219,6 +219,30 @@ def degraded_entry_says_so(t: Trial) -> None:
 
 
 @case()
+def part_of_a_crdt_is_not_passed_for_the_whole(t: Trial) -> None:
+    """A node before 1.0.0 can answer from fallback nodes alone. They hold only part of a CRDT, and cannot know that a key is missing."""
+    achieved = {"answered": 2, "owners": 0, "needed": 2, "replicas": 3, "epoch": 1}
+    node, part = t.nodes[0], [value("3", kind="counter")]
+    for values in (part, []):
+        fields: dict[str, Any] = {"degraded": None, "values": values, "achieved": achieved}
+        node.does(get=[answer(**fields)], multi_get=[items_with({b"a": fields})])
+        for command in ({"do": "get", "key": "a"}, {"do": "get_many", "keys": ["a"]}):
+            said = t.ask(**command, timeout_ms=400, fails="unavailable")
+            expect(said["code"] == contract.CONSTANTS["ERROR_UNAVAILABLE"], f"{command['do']} of {values} gave {said}")
+    node.does(get=[answer(degraded=None, achieved=achieved)])
+    expect(t.ask("get", key="a")["degraded"], "a plain value from fallback nodes is not a degraded read")
+    node.does(get=[answer(degraded=True, achieved=achieved, values=part)])
+    expect(t.ask("get", key="a")["exists"], "the library overrules a node of 1.0.0, which has read a replica that it did not count")
+
+    partial_read = answer(degraded=None, achieved=achieved, values=part)
+    node.does(put=[answer(sum=3, achieved=achieved)], get=[partial_read, answer(values=[value("103", kind="counter")])])
+    expect(t.ask(**INCREMENT) == 103, "the increment returns part of the counter")
+    node.does(get=[partial_read])
+    detail = t.ask(**INCREMENT, timeout_ms=400, fails="outcome_unknown")["detail"]
+    expect(re.search("was (stored|applied)", detail, re.I) and len(t.calls("put")) == 2, f"the error says: {detail}")
+
+
+@case()
 def remove_is_sent_after_a_degraded_read_finds_nothing(t: Trial) -> None:
     """The read may have missed the value. The batch is long, because a library may read only its later keys together."""
     keys = ["k%d" % number for number in range(12)]

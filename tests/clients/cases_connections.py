@@ -142,3 +142,16 @@ def nothing_is_sent_too_late(t: Trial) -> None:
         expect("before the request could be sent" in said["detail"], f"the error does not say that nothing was sent: {said}")
     time.sleep(0.3)
     expect(not t.calls("put"), "the write was sent after its time")
+
+
+@case(nodes=2)
+def node_that_is_too_old_gets_no_request(t: Trial) -> None:
+    """Such a node would silently ignore fields, such as the bounds of a scan or the time of a touch."""
+    for node in t.nodes:
+        node.does(hello=[answer(api_version=10)])
+    said = t.ask("get", key="a", timeout_ms=1000, fails="unavailable")
+    expect("0.15.0" in str(said) and not t.calls("get"), f"the error does not name the release that is needed: {said}")
+    t.nodes[1].does(hello=[answer(api_version=11)])
+    t.ask("connect", **t.options)
+    t.ask("get", key="a")
+    expect([one.node for one in t.calls("get")] == [t.nodes[1]], "the get did not go to the node of 0.15.0")

@@ -8,7 +8,7 @@ import time
 from typing import Any
 
 from contract import CONSTANTS
-from scripted_node import Arrival, answer, cut, error, half, hang, in_turn, ring, unknown_method
+from scripted_node import Arrival, answer, cut, error, half, hang, in_turn, ring
 from scripted_waits import idle, page
 from trial import Trial, case, expect
 
@@ -165,11 +165,6 @@ def feed_ends_with_a_permanent_error(t: Trial) -> None:
         said = t.ask("next", fails="rejected")
         expect(said["code"] == CONSTANTS["ERROR_" + code] and "the node's reason" in said["detail"], f"{code} gave {said}")
     expect(positions(t) == [b"p0", b"p1"] * 5, f"the positions sent are {positions(t)}")
-    t.nodes[0].does(hello=[answer(api_version=8)], changes=[unknown_method])
-    t.ask("connect", **t.options)
-    t.ask("changes")
-    said = t.ask("next", fails="rejected")
-    expect(said["code"] == CONSTANTS["ERROR_UNSUPPORTED"] and "0.11.0" in said["detail"], f"the error does not name the release that is needed: {said}")
     t.nodes[0].does(changes=[page("p1", snapshot_begins=True)])
     arguments: list[dict[str, Any]] = [{"share": [0, 8]}, {"share": [9, 8]}, {"share": [1, 65537]}, {"since": ""}]
     for wrong in arguments:

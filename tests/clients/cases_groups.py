@@ -37,14 +37,12 @@ def at_the_owner(t: Trial, call: str, do: str, **fields: Any) -> bool:
     return [len(node.calls(call)) > was for node, was in zip(t.nodes, before)] == [False] * (len(t.nodes) - 1) + [True]
 
 
-def lists(keys: list[str], ranges: bool = True, most: int = 3) -> Step:
-    """Serves scans of `keys`, with at most `most` in a page and every second page empty. Without `ranges`, it ignores bounds like an older
-    node."""
+def lists(keys: list[str], most: int = 3) -> Step:
+    """Serves scans of `keys`, with at most `most` in a page and every second page empty."""
     def step(arrival: Arrival) -> None:
         asked = {name: one.decode("latin-1") if isinstance(one, bytes) else one for name, one in arrival.request.items()}
         found = sorted((key for key in keys if key.startswith(asked.get("prefix", ""))), reverse=asked.get("reverse", False))
-        if ranges:
-            found = [key for key in found if asked.get("from_key", "") <= key < asked.get("to_key", "\xff")]
+        found = [key for key in found if asked.get("from_key", "") <= key < asked.get("to_key", "\xff")]
         page = asked.get("page", "\xff0")
         at = int(page[1:])
         end = at + min(asked["limit"] or most, most) if page[0] == "\xff" else at
@@ -85,16 +83,14 @@ def scans_and_batches_are_routed_by_their_key_group(t: Trial) -> None:
 
 
 @case(values="text")
-def ranges_work_with_old_and_new_nodes(t: Trial) -> None:
-    """An older node ignores the bounds and returns all keys with the prefix, so the library must filter them."""
-    for ranges in (True, False):
-        t.nodes[0].does(scan=[lists(["ann", *DAYS, "bob/05"], ranges)])
-        for asked, wanted in RANGES:
-            found = t.ask("scan", **asked)
-            expect(found == [[key, key.upper()] for key in wanted], f"{asked} gives {found}")
-            expect(t.ask("keys", **asked) == wanted, f"{asked} gives other keys than entries")
-        expect(t.ask("count", **WEEK) == 7 and t.ask("count", prefix="ann/") == 20, "another count")
-        expect(t.calls("scan")[-1].request.get("keys_only"), "the values came for a count")
+def ranges_select_their_keys(t: Trial) -> None:
+    t.nodes[0].does(scan=[lists(["ann", *DAYS, "bob/05"])])
+    for asked, wanted in RANGES:
+        found = t.ask("scan", **asked)
+        expect(found == [[key, key.upper()] for key in wanted], f"{asked} gives {found}")
+        expect(t.ask("keys", **asked) == wanted, f"{asked} gives other keys than entries")
+    expect(t.ask("count", **WEEK) == 7 and t.ask("count", prefix="ann/") == 20, "another count")
+    expect(t.calls("scan")[-1].request.get("keys_only"), "the values came for a count")
 
 
 @case(values="text")
@@ -108,18 +104,18 @@ def scan_stops_at_its_limit(t: Trial) -> None:
 @case(values="text")
 def pages_are_full_and_can_be_resumed(t: Trial) -> None:
     """Pages have the requested size whatever the node's page size is, and the token for the next page is URL-safe."""
-    for ranges in (True, False):
-        t.nodes[0].does(scan=[lists(DAYS, ranges, 3 if ranges else 1000)])
+    for reverse in (True, False):
+        t.nodes[0].does(scan=[lists(DAYS, 3 if reverse else 1000)])
         pages: list[list[str]] = []
         after: dict[str, str] = {}
         while len(pages) < 10:
-            page = t.ask("page", prefix="ann/", from_key="ann/03", limit=7, reverse=ranges, **after)
+            page = t.ask("page", prefix="ann/", from_key="ann/03", limit=7, reverse=reverse, **after)
             pages.append([key for key, _ in page["entries"]])
             if page["next"] is None:
                 break
             expect(page["next"].replace("-", "").replace("_", "").isalnum(), f"{page['next']!r} is not fit for a URL")
             after = {"after": page["next"]}
-        wanted = DAYS[:1:-1] if ranges else DAYS[2:]
+        wanted = DAYS[:1:-1] if reverse else DAYS[2:]
         expect(pages == [wanted[:7], wanted[7:14], wanted[14:]], f"the pages are {pages}")
     before = len(t.calls("scan"))
     t.ask("page", prefix="ann/", limit=7, after="no page!", fails="rejected")
@@ -128,9 +124,8 @@ def pages_are_full_and_can_be_resumed(t: Trial) -> None:
 
 @case()
 def remove_all_uses_the_contexts_of_the_scan(t: Trial) -> None:
-    """remove_all scans, and removes each key with the causal context from the scan, so that concurrent writes survive. If an older node
-    ignores the range and returns other keys too, those must not be removed."""
-    t.nodes[0].does(scan=[lists(DAYS, ranges=False)], remove=[answer(), answer(found=False), answer()])
+    """remove_all scans, and removes each key with the causal context from the scan, so that concurrent writes survive."""
+    t.nodes[0].does(scan=[lists(DAYS)], remove=[answer(), answer(found=False), answer()])
     expect(t.ask("remove_all", prefix="ann/", from_key="ann/05", to_key="ann/10") == 4, "not the number of those that were there")
     removed = [(one.request["key"].decode(), one.request.get("context", b"").decode()) for one in t.calls("remove")]
     expect(removed == [(key, "of " + key) for key in DAYS[4:9]], f"removed {removed}")

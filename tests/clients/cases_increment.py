@@ -10,7 +10,7 @@ from typing import Any
 import contract
 import scripted_node
 from cases_serial import ids, repeated
-from scripted_node import answer, cut, error, unknown_method
+from scripted_node import answer, cut, error
 from scripted_serial import Serial, forgotten
 from trial import Trial, case, expect
 
@@ -107,21 +107,6 @@ def increment_is_settled_with_its_result(t: Trial) -> None:
         t.ask("settle", fails="outcome_unknown")
         said = t.ask("settle")
         expect(said == result, f"settle returns {said!r} and not {result!r}")
-
-
-@case(nodes=2)
-def increment_at_an_older_node(t: Trial) -> None:
-    """An increment at an older node that does not support it fails as `rejected`. If an earlier attempt got no response, the library must
-    find out whether that attempt was applied, instead of reporting an unknown outcome."""
-    table = Serial(t.nodes)
-    for older in (unknown_method, error("UNSUPPORTED", "a replica runs an older release")):
-        for steps in ([older], [cut, older]):
-            table.fates(increment=steps)
-            said = t.ask("increment", key="a", fails="rejected")
-            expect(said["code"] == UNSUPPORTED and "older" in said["detail"], f"it says {said}")
-    expect(len(t.calls("settle")) == 2 and not table.values, f"it settled {len(t.calls('settle'))} times")
-    table.fates(increment=[table.made_and_cut, unknown_method])
-    expect(t.ask("increment", key="a") == "1", "the attempt that was applied is not reported")
 
 
 @case(nodes=3, datacentre="near")

@@ -7,7 +7,7 @@ from __future__ import annotations
 import threading
 import time
 
-from scripted_node import Arrival, error, hang, unknown_method
+from scripted_node import Arrival, error, hang
 from scripted_serial import Serial
 from scripted_waits import waits_for
 from trial import Trial, case, expect, until
@@ -47,8 +47,8 @@ def lock_is_waited_for(t: Trial) -> None:
     def released(arrival: Arrival) -> None:
         table.values.clear()
         table.serves(arrival)
-    # The node acts as an older release, so the library must poll.
-    table.fates(get=[table.serves, error("NO_SPACE"), released, table.serves], wait_for_write=[unknown_method])
+    # The node refuses to hold long polls, so the library must poll.
+    table.fates(get=[table.serves, error("NO_SPACE"), released, table.serves], wait_for_write=[error("OVERLOADED")])
     expect(t.ask("lock", key="a", ttl_s=TTL, wait_ms=30_000) == table.values[b"a"].written, "another token")
 
 

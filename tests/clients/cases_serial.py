@@ -55,8 +55,7 @@ def create_has_one_winner(t: Trial) -> None:
 
 @case()
 def create_needs_a_serial_table(t: Trial) -> None:
-    """The library must check the table's type itself, because a node of an older release would accept the conditional write in any table,
-    and two concurrent clients could both succeed."""
+    """In any other table, two concurrent clients could both succeed."""
     for said in (t.ask("create", key="a", value="tea", fails="rejected"), t.told({"do": "lock", "key": "a", "ttl_s": 30})):
         if "skipped" not in said:  # The Java library has no locks.
             expect(said.get("error") == "rejected" and "--resolver serial" in said["detail"], f"the error does not say what helps: {said}")

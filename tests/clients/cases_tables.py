@@ -92,22 +92,8 @@ def create_table_uses_the_admin_port(t: Trial) -> None:
 
 
 @case()
-def crdt_table_with_a_ttl_is_refused(t: Trial) -> None:
-    """A node before 0.9.0 would create a CRDT table with a TTL, although its counters never expire, so the library must refuse it. If the
-    table exists already, the call succeeds, so that the application still starts."""
-    admin = Node()
-    names: dict[str, Any] = {"name": "hits", "resolver": "crdt", "admin": admin.address}
-    t.nodes[0].does(hello=[answer(api_version=7)], get=[error("NOT_FOUND"), answer()])
-    expect("never expire" in t.ask("create_table", **names, ttl_s=60, fails="rejected")["detail"], "the error does not say why")
-    expect(t.ask("create_table", **names, ttl_s=60) is False, "a table that exists is refused")
-    expect(not admin.calls("create_table"), "the table was created")
-    expect(t.ask("create_table", **names, ttl_s=0) is True, "a TTL of 0 is refused")
-    admin.close()
-
-
-@case()
-def current_node_decides_whether_a_table_may_have_a_ttl(t: Trial) -> None:
-    """The library passes a CRDT table with a TTL on to a current node, and reports that node's refusal. If an older release has created
+def node_decides_whether_a_table_may_have_a_ttl(t: Trial) -> None:
+    """The library passes a CRDT table with a TTL on to a node, and reports that node's refusal. If an older release has created
     the table already, the call succeeds without the node being asked."""
     admin = Node()
     names: dict[str, Any] = {"name": "hits", "resolver": "crdt", "ttl_s": 60, "admin": admin.address}

@@ -4,7 +4,7 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from scripted_node import Arrival, answer, cut, error, hang, unknown_method
+from scripted_node import Arrival, answer, cut, error, hang
 from scripted_serial import Serial
 from scripted_waits import Watched, idle, page
 from trial import Trial, case, expect, until
@@ -151,19 +151,6 @@ def watch_ends_with_a_permanent_error(t: Trial) -> None:
     table.fates(wait_for_write=[table.waits], get=[error("NOT_FOUND")])
     t.ask("watch", key="a")
     expect(t.ask("next", fails="rejected")["code"] == 11, "a dropped table is not reported as such")
-
-
-@case()
-def watch_polls_an_older_node(t: Trial) -> None:
-    table, first_read = Watched(t.nodes), []
-
-    def changed_after_a_second(arrival: Arrival) -> None:
-        first_read.append(arrival.at)
-        answer(values=["tea" if arrival.at < first_read[0] + 1 else "coffee"])(arrival)
-    table.fates(hello=[answer(api_version=8)], wait_for_write=[unknown_method], get=[changed_after_a_second])
-    t.ask("watch", key="a")
-    expect([next_value(t), next_value(t)] == ["tea", "coffee"], "the states are wrong")
-    expect(len(t.calls("get")) < 40, f"it read {len(t.calls('get'))} times within a second")
 
 
 @case()

@@ -119,7 +119,7 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
 ANSWERS: dict[str, Any] = {"status": 1, "outcome": 1, "value": b"tea", "key": b"cup", "context": CONTEXT, "epoch": 1, "expires_us": END, "kind": "plain",
                            "written_us": 1_700_000_000_000_000, "error_code": None, "detail": None, "retry_safe": None, "retry_after_ms": None,
                            "may_have_landed": None, "reason": None, "page": None, "mark": b"mark", "position": b"position",
-                           "stored": True, "found": True, "group_by": b"/", "serial": False,
+                           "stored": True, "found": True, "group_by": b"/", "serial": False, "api_version": API_VERSION,
                            # The suite substitutes the node's real port.
                            "address": "127.0.0.1:00000", "partitioner": "equal_partitions", "token_function": "xxh3", "first": "0" * 16, "owner": 0}
 

@@ -186,7 +186,8 @@ def ring(addresses: list[str], claims: list[tuple[int, int]] | None = None, cent
     order."""
     if claims is None:
         claims = [(0, 0)] + [(2**64 - len(addresses) + at, at) for at in range(1, len(addresses))]
-    return {"partitioner": partitioner, "addresses": hash(tuple(addresses)) >> 1,
+    function = {"equal_partitions": "xxh3", "ordered": "key_prefix"}.get(partitioner)
+    return {"partitioner": partitioner, "token_function": function, "addresses": hash(tuple(addresses)) >> 1,
             "members": [{"node": f"{at + 1:016x}", "address": address, "datacentre": centres[at] if centres else "one", "rack": "r",
                          "capacity": 1} for at, address in enumerate(addresses)],
             "claims": [{"first": f"{first:016x}", "owner": owner} for first, owner in claims]}

@@ -162,11 +162,14 @@ class ExitCodes(unittest.TestCase):
         self.assertEqual(done.returncode, 3)
         self.assertIn(b"not in Ashlar's protocol", done.stderr)
 
-    def test_an_export_warns_if_the_node_is_too_old_to_report_the_kinds_of_values(self):
-        page = ScanResponse(status=1, entries=[ScanEntry(key=b"k", values=[version(b"42")], context=b"c")], achieved=achieved())
-        done = self.run_with("export", "--admin", "127.0.0.1:%d" % closed_port(), scan=lambda _: page)
-        self.assertEqual((done.returncode, done.stdout), (0, b'{"key":"k","value":"42","expires":"never"}\n'), done.stderr)
-        self.assertIn(b"1 values may be CRDTs but were exported as plain text", done.stderr)
+    def test_part_of_a_crdt_from_an_older_node_is_not_printed(self):
+        """A node before 1.0.0 can answer from fallback nodes alone, which also cannot know that a key is missing."""
+        fallback = Achieved(answered=2, owners=0, needed=2, replicas=3, epoch=1)
+        part = VersionValue(value=b"3", written_us=1, dot="dot", kind="counter")
+        for values, code in ([part], 4), ([], 4), ([version(b"tea")], 0):
+            done = self.run_with("get", "k", get=lambda _: GetResponse(status=1, values=values, context=b"c", achieved=fallback))
+            self.assertEqual((done.returncode, done.stdout), (code, b"" if code else b"tea"), done.stderr)
+            self.assertIn(b"no replica of the key is reachable" if code else b"degraded", done.stderr)
 
     def test_options_reach_the_node(self):
         self.run_with("put", "k", "v", "--level", "quorum", "--owners-only", "--sync", "never", "--timeout", "1500ms", "--ttl", "1h", "-t", "t",
@@ -174,7 +177,7 @@ class ExitCodes(unittest.TestCase):
         request = self.calls[-1][1]
         self.assertEqual((request.table, request.key, request.value, request.ttl_s, request.overwrite), ("t", b"k", b"v", 3600, True))
         options = request.options
-        self.assertEqual((options.consistency.level, options.consistency.strict), (constants.LEVEL_QUORUM, True))
+        self.assertEqual((options.consistency.level, options.consistency.owners_only), (constants.LEVEL_QUORUM, True))
         self.assertEqual((options.sync, options.timeout_ms), (constants.SYNC_NEVER, 1500))
 
     def test_how_a_put_stands_to_what_is_there(self):

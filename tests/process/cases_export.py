@@ -153,7 +153,6 @@ class RoundTrip(unittest.TestCase):
         done = cli("export")
         self.assertEqual(done.returncode, 0)
         self.assertIn(b"not part of the cluster", done.stderr)
-        self.assertNotIn(b"may be CRDTs", done.stderr)
         self.assertNotIn(b'"table"', done.stdout)
         self.assertIn(b'{"key":"k","value":"v","expires":"never"}', done.stdout)
 

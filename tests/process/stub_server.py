@@ -80,7 +80,7 @@ class StubNode:
         kind = TMessageType.REPLY
         try:
             if name == "hello" and name not in self.script:
-                result.success = HelloResponse(status=1, api_version=1, server_version="stub", cluster="stub", node="0" * 16,
+                result.success = HelloResponse(status=1, api_version=constants.API_VERSION, server_version="stub", cluster="stub", node="0" * 16,
                                                epoch=1, entry_bytes_max=10_240, batch_max=100, page_max=100, partitioner="stub")
             elif name not in self.script:
                 kind = TMessageType.EXCEPTION

@@ -72,10 +72,7 @@ std::optional<Failure> finish_consistency(const TypedOptions& typed, thrift::Req
         wanted.level = thrift::g_ashlar_constants.LEVEL_COUNT;
         wanted.__set_replicas(*typed.replicas);
     }
-    if (typed.owners_only) {
-        wanted.__set_owners_only(*typed.owners_only);
-        wanted.__set_strict(*typed.owners_only);  // Nodes before 0.3.0 read only `strict`.
-    }
+    if (typed.owners_only) wanted.__set_owners_only(*typed.owners_only);
     if (!typed.level.empty() || typed.replicas || typed.owners_only) out.__set_consistency(wanted);
     if (!typed.request_id.empty()) {
         if (auto wrong = finish_request_id(typed.request_id, out.request_id)) return wrong;

@@ -60,7 +60,7 @@ Result<Done> look_at_access(Session& session, const Manifest& manifest, Destinat
     const auto cluster = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster);
     if (!cluster) {
         const Failure& why = cluster.failure();
-        if (why.unknown_call || why.error_code == thrift::g_ashlar_constants.ERROR_NOT_AUTHORIZED) return Done{};
+        if (why.error_code == thrift::g_ashlar_constants.ERROR_NOT_AUTHORIZED) return Done{};
         return why;
     }
     destination.cluster = settings_of(*cluster);

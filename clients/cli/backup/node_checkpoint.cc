@@ -34,9 +34,6 @@ Result<Answer> NodeCheckpoint::ask(Link& link, void (Client::*method)(Answer&, c
     if (answer) return answer;
     Failure why = answer.failure();
     why.sentence = "node " + node_->status.name + ": " + why.sentence;
-    if (why.unknown_call)
-        why.sentence = "node " + node_->status.name + " runs ashlard " + node_->status.version +
-                       ", which does not support backups: upgrade it, or use ashlar export. Nothing was changed";
     return why;
 }
 

@@ -346,10 +346,6 @@ Exit change_ring(const thrift::ChangeRingRequest& asked, Session& session) {
     const bool only_looks = action == "status" || action == "plan" || action == "advice";
     auto ring = session.admin.ask(only_looks ? Repeat::elsewhere : Repeat::never, &Client::change_ring, request);
     if (!ring) return session.fail(ring.failure());
-    if (request.__isset.partitions && !ring->__isset.partitions_then)
-        return session.fail(
-            misused("changing the number of partitions requires version 0.10.0 or later, but this "
-                    "node runs an older version: upgrade all nodes first"));
     if (session.json)
         print_json(*ring, action == "plan", session);
     else

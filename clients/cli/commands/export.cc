@@ -39,8 +39,6 @@ private:
     std::unique_ptr<OutputFile> file_;
     std::optional<boost::json::object> settings_;  ///< The table's settings, which go into the first line.
     std::int64_t entries_ = 0, siblings_ = 0, bytes_ = 0;
-    bool may_hide_crdts_ = false;  ///< The node may return CRDTs without marking them as such.
-    std::int64_t without_kind_ = 0;
 };
 
 Exit Exporting::go() {
@@ -65,9 +63,6 @@ Exit Exporting::go() {
 void Exporting::look_at_table() {
     const TableFacts facts = table_facts(session_, wanted_.table, ring_nodes(session_));
     const auto hello = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
-    constexpr std::int32_t reports_kinds = 3;  // The first API version that reports the kinds of values.
-    may_hide_crdts_ =
-        facts.table ? facts.holds_crdts(facts.table->resolver) : !hello || hello->api_version < reports_kinds;
     if (facts.table) {
         settings_ = json_settings(*facts.table);
         // If the cluster restricts all tables, record this table as restricted, so that an import restricts it too.
@@ -101,7 +96,6 @@ Result<Done> Exporting::write_page(const thrift::ScanResponse& page) {
         if (entry.values.empty()) continue;
         ++entries_;
         siblings_ += entry.values.size() > 1 ? 1 : 0;
-        without_kind_ += std::ranges::count_if(entry.values, [](const auto& value) { return !value.__isset.kind; });
         if (auto done = write(entry_line(entry, settings_ ? &*settings_ : nullptr)); !done) return done;
         settings_.reset();
     }
@@ -117,11 +111,6 @@ Result<Done> Exporting::write(const std::string& line) {
 }
 
 void Exporting::report() {
-    if (may_hide_crdts_ && without_kind_ > 0) {
-        session_.out.remark(
-            "(" + grouped(without_kind_) +
-            " values may be CRDTs but were exported as plain text, because older nodes do not report the value type)");
-    }
     if (file_ && session_.json) {
         auto document = json_document();
         document["table"] = wanted_.table;

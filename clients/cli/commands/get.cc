@@ -4,6 +4,7 @@
 
 #include "arguments/duration.h"
 #include "arguments/verb.h"
+#include "client/degraded_reads.h"
 #include "commands/printed_value.h"
 #include "commands/siblings.h"
 #include "output/byte_text.h"
@@ -33,9 +34,10 @@ auto ask_of_key(const Asked& asked, Session& session, Call call) {
     request.__set_table(asked.table);
     request.__set_key(asked.key);
     request.__set_options(asked.options);
-    return session.data.ask(Repeat::elsewhere, [&](auto& client) {
+    return session.data.ask(Repeat::elsewhere, [&](auto& node) {
         Response out;
-        call(client, out, request);
+        call(node, out, request);
+        if (client::is_partial(out)) throw client::partial_read();
         return out;
     });
 }
@@ -44,15 +46,9 @@ std::string quoted(const Get& get, const Session& session) {
     return "\"" + session.shown(get.key) + "\"";
 }
 
-/// Nodes before 1.0.0 do not set the field.
-template <class Response>
-bool is_degraded(const Response& answer) {
-    return answer.__isset.degraded ? answer.degraded : answer.achieved.owners < answer.achieved.needed;
-}
-
 template <class Response>
 void warn_if_degraded(const Response& answer, Session& session) {
-    if (session.json || !is_degraded(answer)) return;
+    if (session.json || !client::is_degraded(answer)) return;
     session.out.complain(
         "warning: this read is degraded: too few replicas of the key responded, so it may miss a recent write or "
         "removal. With --owners-only, such a read fails");
@@ -66,7 +62,7 @@ void print_json(const Get& get, const thrift::GetResponse& answer, Session& sess
     document["siblings"] = answer.values.size();
     document["values"] = json_versions(answer.values);
     document["context"] = to_base64(answer.context);
-    document["degraded"] = is_degraded(answer);
+    document["degraded"] = client::is_degraded(answer);
     document["achieved"] = json_achieved(answer.achieved);
     session.document(document);
 }
@@ -81,9 +77,8 @@ void check_touched(const Get& get, const thrift::GetResponse& answer, std::chron
         return version.__isset.expires_us && version.expires_us / 1'000'000 < least_s;
     };
     if (get.touch_s == 0 || std::ranges::none_of(answer.values, is_short)) return;
-    session.out.remark(
-        "the TTL was not extended: the value expires in less than " + kit::written_seconds(get.touch_s) +
-        ". Too few replicas accepted the write, the table is read-only, or a node runs a version before 0.8.0");
+    session.out.remark("the TTL was not extended: the value expires in less than " + kit::written_seconds(get.touch_s) +
+                       ". Too few replicas accepted the write, or the table is read-only");
 }
 
 Exit run(const Get& get, Session& session) {
@@ -129,7 +124,7 @@ Exit run(const Exists& exists, Session& session) {
         add_bytes(document, "key", exists.key);
         document["found"] = answer->found;
         document["siblings"] = answer->siblings;
-        document["degraded"] = is_degraded(*answer);
+        document["degraded"] = client::is_degraded(*answer);
         document["achieved"] = json_achieved(answer->achieved);
         session.document(document);
     } else if (!exists.quiet) {

@@ -253,9 +253,7 @@ void print_health(const thrift::StatusResponse& status, Output& out) {
     const Colour colour = is_good ? Colour::green : is_refusing ? Colour::red : Colour::yellow;
     out.line(out.paint(colour, escape(health + ": " + (status.verdict.empty() ? status.state : status.verdict))));
     for (const std::string& warning : status.warnings) out.line(out.paint(Colour::yellow, escape("  " + warning)));
-    // Older nodes only say where something is to be done.
-    for (const std::string& advice : status.__isset.advice ? status.advice : status.capacity)
-        out.line(escape("  " + advice));
+    for (const std::string& advice : status.advice) out.line(escape("  " + advice));
 }
 
 Exit run(const Status& wanted, Session& session) {

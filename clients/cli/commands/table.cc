@@ -218,14 +218,7 @@ Exit run(const RingShow& wanted, Session& session) {
 
 Exit run(const thrift::RenameTableRequest& request, Session& session) {
     auto answer = session.admin.ask(Repeat::never, &Client::rename_table, request);
-    if (!answer) {
-        Failure failure = answer.failure();
-        if (failure.unknown_call)
-            failure.sentence = "renaming a table requires version 0.10.0 or later, but " +
-                               session.admin.where().text() +
-                               " runs an older version: upgrade it, or name a newer node with --admin";
-        return session.fail(failure);
-    }
+    if (!answer) return session.fail(answer.failure());
     if (session.json) return show(answer->table, session, answer->confirmation);
     if (!request.move_existing_to.empty())
         session.out.line("renamed " + escape(request.new_name) + " to " + escape(request.move_existing_to));

@@ -113,15 +113,7 @@ Exit run(const TablePromotion& wanted, Session& session) {
                         seen.failure().sentence)));
 
     auto answer = set_table(session, {wanted.name, {{"promoted", "true"}}});
-    if (!answer) {
-        Failure why = answer.failure();
-        if (why.error_code == client::api.ERROR_UNSUPPORTED)
-            why.sentence +=
-                ". To fail over before all nodes run version 0.12.0, stop and disable every mirror of the "
-                "table, and then run " +
-                mirror::forget_command(wanted.name);
-        return session.fail(why);
-    }
+    if (!answer) return session.fail(answer.failure());
     auto document = json_document();
     document["promoted"] = wanted.name;
     document["lag_ms"] = nullptr;

@@ -2,7 +2,6 @@
 
 #include "arguments/duration.h"
 #include "kit/hash.h"
-#include "kit/released_plugins.h"
 #include "kit/token_function.h"
 
 namespace ashlar::cli::follow {
@@ -41,10 +40,6 @@ std::optional<std::uint64_t> token_of(std::string_view key, std::string_view fun
     std::uint64_t token = 0;
     for (std::size_t i = 0; i < 8; ++i) token = token << 8 | (i < key.size() ? static_cast<unsigned char>(key[i]) : 0u);
     return token;
-}
-
-std::string_view released_token_function(std::string_view partitioner) {
-    return kit::token_function(kit::released_capabilities(PluginKind::partitioner, partitioner).value_or(0));
 }
 
 }  // namespace ashlar::cli::follow

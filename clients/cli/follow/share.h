@@ -26,7 +26,4 @@ struct Share {
 /// table's separator, or empty.
 std::optional<std::uint64_t> token_of(std::string_view key, std::string_view function, std::string_view group_by);
 
-/// Returns the token function of a built-in partitioner, for older nodes that do not report it. Empty if unknown.
-std::string_view released_token_function(std::string_view partitioner);
-
 }  // namespace ashlar::cli::follow

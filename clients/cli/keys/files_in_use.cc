@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include <openssl/ssl.h>
 
@@ -75,7 +76,7 @@ FilesInUse files_in_use(const Session& session, const std::string& directory) {
     FilesInUse out;
     const Route route = operator_route(session, directory);
     thrift::StatusResponse newest;
-    std::map<std::string, bool> asked;  // Whether each node, by name, reports its clients.
+    std::set<std::string> asked;
     std::map<std::string, FileUser> clients;
     for (const Endpoint& endpoint : each_node(route.endpoints)) {
         const auto status = ask(route, endpoint);
@@ -85,7 +86,7 @@ FilesInUse files_in_use(const Session& session, const std::string& directory) {
         }
         if (!out.is_asked || status->epoch > newest.epoch) newest = *status;
         out.is_asked = true;
-        asked[status->name] = status->__isset.clients;
+        asked.insert(status->name);
         for (const thrift::ClientCertificate& one : status->clients) {
             const auto [at, is_new] = clients.try_emplace(one.issuer + one.serial, user_of(one));
             at->second.seen_s_ago = std::min(at->second.seen_s_ago, one.seen_s_ago);
@@ -93,11 +94,8 @@ FilesInUse files_in_use(const Session& session, const std::string& directory) {
     }
     for (const thrift::NodeStanding& node : newest.nodes) {
         out.users.push_back(look_at(node, route.keys));
-        const auto found = asked.find(node.name);
-        if (found == asked.end())
+        if (!asked.contains(node.name))
             out.unasked.push_back(node.name + " (add its admin address to --admin or ASHLAR_ADMIN)");
-        else if (!found->second)
-            out.unasked.push_back(node.name + " (its version does not report clients; upgrade it)");
     }
     std::ranges::sort(out.users, {}, &FileUser::name);
     for (auto& [serial, client] : clients) out.users.push_back(std::move(client));

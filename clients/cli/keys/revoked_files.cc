@@ -34,10 +34,9 @@ Result<std::vector<IssuedLine>> issued_with_revocations(const KeyFolder& folder,
     Connection<thrift::AshlarAdminClient> link(operator_route(session, folder.directory()));
     const auto cluster = link.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster);
     if (!cluster) {
-        if (!cluster.failure().unknown_call)
-            session.out.remark(
-                "(using only the revocations recorded in this directory, because the cluster's list is unavailable: " +
-                escape(cluster.failure().sentence) + ")");
+        session.out.remark(
+            "(using only the revocations recorded in this directory, because the cluster's list is unavailable: " +
+            escape(cluster.failure().sentence) + ")");
         return lines;
     }
     const kit::Revocations revocations(settings_of(*cluster).revoked);

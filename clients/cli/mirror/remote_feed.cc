@@ -21,7 +21,6 @@ Result<Done> RemoteFeed::open() {
     const auto ring = source_.session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
     if (!ring) return ring.failure();
     token_function_ = ring->token_function;
-    if (token_function_.empty()) token_function_ = follow::released_token_function(ring->partitioner);
     for (const thrift::RingTable& table : ring->tables)
         if (table.name == source_.name) group_by_ = table.group_by;
     if (follow::token_of("", token_function_, group_by_)) return Done{};

@@ -20,20 +20,12 @@ bool may_pass(const Failure& failure) {
 
 /// Returns the first transient reason why the nodes cannot be stopped, or an empty text if there is none.
 std::string first_passing_reason(const thrift::CheckStopResponse& checked) {
-    if (checked.__isset.passing_reasons) return checked.passing_reasons.empty() ? "" : checked.passing_reasons.front();
-    if (checked.reasons.empty()) return {};
-    if (!checked.lasting) return checked.reasons.front();
-    // At least one reason is permanent, but nodes before 0.12.0 do not say which. If there are several reasons, treat
-    // an unhealthy member as the transient one.
-    for (const thrift::CheckedMember& member : checked.members)
-        if (checked.reasons.size() > 1 && !member.trouble.empty()) return member.name + " " + member.trouble;
-    return {};
+    return checked.passing_reasons.empty() ? "" : checked.passing_reasons.front();
 }
 
 }  // namespace
 
 Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::CheckStopRequest& request) {
-    // During an upgrade only some nodes support this call, so each node is tried in turn.
     std::optional<Failure> worst;
     for (const Endpoint& endpoint : each_node(admin.endpoints)) {
         Route route = admin;
@@ -43,11 +35,8 @@ Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::C
         if (checked) return checked;
         Failure failure = checked.failure();
         if (failure.error_code == thrift::g_ashlar_constants.ERROR_NOT_FOUND) failure.exit = Exit::not_found;
-        if (failure.unknown_call)
-            failure.sentence += ". This check needs a node of 0.10.0 or later in --admin, so upgrade one node first";
-        else if (!may_pass(failure))
-            return failure;
-        if (!worst || worst->unknown_call) worst = failure;
+        if (!may_pass(failure)) return failure;
+        if (!worst) worst = failure;
     }
     return worst.value_or(misused("--admin names no node"));
 }

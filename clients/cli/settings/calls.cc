@@ -28,14 +28,6 @@ std::int32_t agreement_time(const Session& session) {
     return static_cast<std::int32_t>(std::min<std::int64_t>(session.admin_route.timeout_ms, 60'000));
 }
 
-Failure older_node(Failure failure, const Session& session) {
-    if (failure.unknown_call)
-        failure.sentence = session.admin.where().text() +
-                           " runs 0.6.0 or older, which does not support this setting and would not enforce it: "
-                           "upgrade it first";
-    return failure;
-}
-
 }  // namespace
 
 kit::TableSettings settings_of(const thrift::TableDescription& table) {
@@ -101,14 +93,14 @@ Result<thrift::CreateTableResponse> set_table(Session& session, const TableChang
     request.anyway = change.force;
     request.__set_timeout_ms(agreement_time(session));
     auto answer = session.admin.ask(Repeat::never, &Admin::set_table, request);
-    if (!answer) return older_node(answer.failure(), session);
+    if (!answer) return answer.failure();
     return answer;
 }
 
 Result<thrift::ClusterResponse> set_cluster(Session& session, thrift::SetClusterRequest request) {
     request.__set_timeout_ms(agreement_time(session));
     auto answer = session.admin.ask(Repeat::never, &thrift::AshlarAdminClient::set_cluster, request);
-    if (!answer) return older_node(answer.failure(), session);
+    if (!answer) return answer.failure();
     return answer;
 }
 

@@ -23,10 +23,7 @@ TokenState ClusterTokens::state_of(const server::TokenEntry& token) const {
 
 Result<ClusterTokens> read_cluster_tokens(Session& session) {
     const auto cluster = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster);
-    if (!cluster && !cluster.failure().unknown_call) return cluster.failure();
-    if (!cluster || !cluster->__isset.clock_us)
-        return failed("tokens require version 0.15.0 or later, but " + session.admin.where().text() +
-                      " runs an older version: upgrade all nodes first");
+    if (!cluster) return cluster.failure();
     return ClusterTokens{settings_of(*cluster), cluster->clock_us / 1'000'000};
 }
 

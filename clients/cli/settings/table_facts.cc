@@ -39,11 +39,6 @@ Result<thrift::DescribeTablesResponse> describe_one(Session& session, const std:
         out = session.admin.ask(Repeat::elsewhere, &Admin::describe_tables);
         if (out) out->tables.clear();
     }
-    if (!out || out->__isset.node) return out;
-    // Older nodes report their ID only in their status. On those nodes, reading the status requires no permission.
-    const auto status = session.admin.ask(Repeat::elsewhere, &Admin::status);
-    if (!status) return status.failure();
-    out->node = status->node;
     return out;
 }
 

@@ -111,7 +111,7 @@ struct IncrementOptions {
 struct IncrementResult {
     bool applied = false;    ///< False if the result would have been out of bounds.
     std::int64_t value = 0;  ///< The new value, or else the unchanged one.
-    /// The time until the key expires. It is empty if the key has no expiry time, and with nodes before 0.13.0.
+    /// The time until the key expires. It is empty if the key has no expiry time.
     std::optional<std::chrono::milliseconds> expires_in;
 };
 

@@ -81,6 +81,13 @@ public:
             for (std::size_t i : open) request.keys.push_back(keys_[i]);
             thrift::MultiGetResponse out;
             client.multi_get(out, request);
+            for (thrift::MultiGetItem& item : out.items) {
+                if (item.status != api.STATUS_OK || !is_partial(item)) continue;
+                const thrift::StoreError error = partial_read();
+                item = {};
+                item.error_code = error.error_code;
+                item.detail = error.detail;
+            }
             return out;
         };
         send(part, Resend::always, ask, on_item);

@@ -10,6 +10,7 @@
 #include "Ashlar.h"
 #include "ashlar/client.h"
 #include "client/channel.h"
+#include "client/degraded_reads.h"
 #include "client/retries.h"
 
 namespace ashlar::client {
@@ -41,6 +42,8 @@ public:
     Channel prototype;
     std::size_t connections_max = 0;
     std::atomic<int> batch_max = 0, frame_bytes_max = 0;  ///< a node's limits; 0 before the first handshake
+    /// The API version of 0.15.0, the oldest release that this library supports.
+    static constexpr int oldest_api = 11;
     /// From this API version on, a node never lets a marked retry replace a newer write.
     static constexpr int checks_retries_since = 12;
     std::atomic<bool> has_met_older_node = false;
@@ -71,12 +74,6 @@ inline bool lacks_quorum(std::int32_t code) {
     return code == api.ERROR_UNAVAILABLE || code == api.ERROR_TIMED_OUT;
 }
 
-/// Whether a response to a get, or an item of a multi_get, is degraded. Nodes before API version 13 send no flag.
-template <class Found>
-bool is_degraded(const Found& found) {
-    return found.__isset.degraded ? found.degraded : found.achieved.owners < found.achieved.needed;
-}
-
 class Call {
 public:
     explicit Call(const Table& handle);
@@ -94,6 +91,8 @@ public:
         Response out;
         run(retries, [&](thrift::AshlarClient& client) {
             (client.*method)(out = {}, request);
+            if constexpr (std::is_same_v<Response, thrift::GetResponse>)
+                if (is_partial(out)) throw partial_read();
             return out.status;
         });
         return out;

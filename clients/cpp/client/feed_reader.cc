@@ -25,15 +25,7 @@ std::optional<thrift::ChangesResponse> FeedReader::next(std::int32_t wait_ms) {
     // Do not long-poll before we have a position. Such a call starts at the feed's current end, so if it failed after a
     // long wait, its retry would miss the changes made in between.
     request_.wait_ms = request_.__isset.position ? wait_ms : 0;
-    std::optional<thrift::ChangesResponse> page;
-    try {
-        page = channel_.ask(&thrift::AshlarClient::changes, request_, request_.wait_ms);
-    } catch (const Fault& fault) {
-        if (fault.kind != Fault::Kind::unknown_call) throw;
-        Fault older(fault.kind, "a change feed requires version 0.11.0 or later on every node");
-        older.node = fault.node;
-        throw older;
-    }
+    auto page = channel_.ask(&thrift::AshlarClient::changes, request_, request_.wait_ms);
     if (!page) return page;
     if (page->position.empty()) throw Fault(Fault::Kind::failed, "the page of the change feed has no position");
     is_stalled_ = page->changes.empty() && !page->caught_up && page->position == request_.position;

@@ -23,7 +23,7 @@ public:
     bool has_more() const { return has_more_; }
     /// Processes the response to `request`: removes the entries outside the range, and prepares the next request.
     Result<void> advance(thrift::ScanResponse& page) {
-        // Nodes before API version 7 ignore the bounds.
+        // The CLI does not wait for a node's version, and must never act on keys that an unsupported node adds.
         std::erase_if(page.entries, [this](const thrift::ScanEntry& entry) {
             return entry.key < request.from_key || (request.__isset.to_key && entry.key >= request.to_key);
         });

@@ -33,7 +33,10 @@ Store::Store(const std::string& nodes, const StoreOptions& options) : pool_(std:
     channel.greet = [&pool = *pool_](const std::shared_ptr<Wire>& wire) {
         thrift::HelloResponse hello;
         thrift::AshlarClient(wire).hello(hello, hello_of(library_name));
-        pool.frame_bytes_max = hello.__isset.frame_bytes_max ? hello.frame_bytes_max : 1 << 20;
+        if (hello.api_version < Pool::oldest_api)
+            throw Fault(Fault::Kind::unreachable,
+                        "the node's release is too old for this library, which needs 0.15.0 or later");
+        pool.frame_bytes_max = hello.frame_bytes_max;
         if (hello.api_version < Pool::checks_retries_since) pool.has_met_older_node = true;
         pool.batch_max = hello.batch_max;
         return hello.epoch != 0;

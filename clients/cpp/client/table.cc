@@ -15,8 +15,7 @@ void check_origin(const Call& call, const Entry& entry) {
                        "' of this store: use put() to copy a value");
 }
 
-/// Throws unless the table is serial. The client must check this itself: an older node ignores the request field
-/// `only_serial`, and in an ordinary table two competing clients could both succeed.
+/// Throws unless the table is serial. In an ordinary table, two competing clients could both succeed.
 void require_serial(Call& call, const std::string& key) {
     if (call.facts.kind != TableKind::serial) call.read(key, true);
     if (call.facts.kind != TableKind::serial)
@@ -254,7 +253,8 @@ std::optional<std::int64_t> Table::apply(const std::string& key, const CrdtOpera
     request.__set_ttl_s(0);
     Call call(*this);
     const auto answer = call.send(&Client::put, request, Resend::never);
-    if (answer.__isset.sum) return answer.sum;
+    // A node before 1.0.0 also reports the part of a counter that a fallback node holds.
+    if (answer.__isset.sum && !lacks_replicas(answer)) return answer.sum;
     return operation.has_sum_ ? read_sum(call, key) : std::nullopt;
 }
 

@@ -72,8 +72,8 @@ bool Watcher::wait() {
             wait_.__set_mark(answer->mark);
             if (answer->changed || !had_mark || expiry_ms) return true;
         } catch (const Fault& fault) {
-            // Fall back on polling if the node is too old to support waiting, or has too many waiting clients.
-            if (fault.kind != Fault::Kind::unknown_call && !fault.is_transient()) throw;
+            // Fall back on polling if the node has too many waiting clients.
+            if (!fault.is_transient()) throw;
             wait_.__isset.mark = false;
             if (known_) channel_.pause(watch_poll_ms);
             return true;

@@ -31,7 +31,7 @@ function portsOf(given, nodes) {
 }
 
 /**
- * Encodes the request. Only set_table supports key groups, but older nodes lack that call, so create_table is used whenever possible.
+ * Encodes the request. Only set_table supports key groups.
  * @param {Writer} writer
  * @param {number} number the sequence number of the request
  * @param {string} name

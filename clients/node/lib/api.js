@@ -71,7 +71,7 @@ module.exports = Object.freeze({
   RingClaim: Object.freeze({ first: 1, owner: 2 }),
   RingMember: Object.freeze({ node: 1, address: 2, datacentre: 3 }),
   RingRequest: Object.freeze({ epoch: 1, addresses: 2 }),
-  RingResponse: Object.freeze({ epoch: 2, partitioner: 3, members: 4, claims: 5, addresses: 6, tables: 7, token_function: 8 }),
+  RingResponse: Object.freeze({ epoch: 2, members: 4, claims: 5, addresses: 6, tables: 7, token_function: 8 }),
   RingTable: Object.freeze({ name: 1, group_by: 2, serial: 3 }),
   ScanEntry: Object.freeze({ key: 1, values: 2, context: 3 }),
   ScanRequest: Object.freeze({ table: 1, page: 2, limit: 3, prefix: 4, reverse: 5, keys_only: 6, options: 7, from_key: 8, to_key: 9 }),
@@ -79,7 +79,7 @@ module.exports = Object.freeze({
   SetTableRequest: Object.freeze({ name: 1, settings: 2, create: 3, timeout_ms: 5 }),
   SettleRequest: Object.freeze({ table: 1, key: 2, request_id: 3, options: 4 }),
   SettleResponse: Object.freeze({ stored: 2, value: 6, expires_in_ms: 7 }),
-  StoreError: Object.freeze({ error_code: 1, detail: 2, retry_safe: 3, retry_after_ms: 4, achieved: 5, may_have_landed: 6, reason: 7 }),
+  StoreError: Object.freeze({ error_code: 1, detail: 2, retry_after_ms: 4, achieved: 5, may_have_landed: 6, reason: 7 }),
   VersionValue: Object.freeze({ value: 1, written_us: 2, expires_us: 3, kind: 5 }),
   WaitRequest: Object.freeze({ table: 1, key: 2, group: 3, mark: 4, wait_ms: 5 }),
   WaitResponse: Object.freeze({ mark: 2, changed: 3 })

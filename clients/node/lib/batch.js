@@ -3,6 +3,7 @@
 const api = require('./api.js')
 const { PAUSE_MOST_MS } = require('./caller.js')
 const { AshlarError, CODES, isCrowded, isInvalid, OutcomeUnknown, reasonOfOlderNode, rejectionOf, Unavailable } = require('./errors.js')
+const { isPartial, PARTIAL_READ } = require('./partial-reads.js')
 const { entryOf } = require('./entry.js')
 const { PASSING } = require('./failure.js')
 const { newId } = require('./ids.js')
@@ -158,13 +159,14 @@ class Batches {
       out.begun = true
       let wait = 0
       const again = part.filter((item, at) => {
-        const answer = good[how.items][at]
+        let answer = good[how.items][at]
+        if (!writes && answer[how.status] === api.STATUS_OK && isPartial(answer, FOUND)) answer = { [code]: PARTIAL_READ.code, [how.detail]: PARTIAL_READ.why }
         answers.set(item, answer)
         if (answer[how.status] === api.STATUS_OK) {
           failed.delete(item)
           return false
         }
-        const landed = writes && (answer[api.MultiPutItem.may_have_landed] ?? !answer[api.MultiPutItem.retry_safe])
+        const landed = writes && Boolean(answer[api.MultiPutItem.may_have_landed])
         const unsure = lost || failed.get(item)?.unsure || landed
         const why = String(answer[how.detail])
         const reason = answer[how.reason]?.toString() || reasonOfOlderNode(answer[code], why, landed)

@@ -12,10 +12,11 @@ const { hookFailed, log } = require('./log.js')
 const { Names } = require('./names.js')
 const { LEAST_TRY_MS, Node } = require('./node.js')
 const { LEVELS } = require('./options.js')
+const { GET_FIELDS, isPartial, PARTIAL_READ } = require('./partial-reads.js')
 const { Ring } = require('./ring.js')
 const { Tables } = require('./tables.js')
 const { noteTiming } = require('./timing.js')
-const { refusalOf, unknownCall, Writer } = require('./wire.js')
+const { refusalOf, Writer } = require('./wire.js')
 
 // The retry budget, which all calls of a store share and successful calls refill. It is large enough that all calls can be retried when a
 // node dies with 1,000 of them in flight.
@@ -23,9 +24,8 @@ const BUDGET = 1000
 const BUDGET_BACK = 0.1 // the number of retries that each successful call adds back to the budget
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
-const TOUCH_SINCE = 7 // the first API version in which a read can extend the TTL (a touch)
+const OLDEST_API = 11 // the API version of 0.15.0, the oldest release that this library supports
 const SAFE_RETRIES_SINCE = 12 // the first API version in which a marked retry never replaces a newer value
-const WAITS_SINCE = 9 // the first API version with wait_for_write and changes
 // The minimum time allowed for opening a long poll's connection. It is generous because, unlike in the pool, a connection that opens too
 // late is discarded.
 const DEDICATED_OPENING_MS = 2000
@@ -233,6 +233,9 @@ class Caller {
         const connection = found // Do not await between here and the send, or other calls would see too low a load on this connection.
         const hello = /** @type {Fields} */ (connection.hello)
         node.handshakeMs = Math.min(node.handshakeMs, connection.handshakeMs)
+        if (hello[api.HelloResponse.api_version] < OLDEST_API) {
+          throw new Lost(connection.close("the node's release is too old for this library, which needs 0.15.0 or later"), false)
+        }
         node.apiVersion = hello[api.HelloResponse.api_version]
         node.entryLimit = hello[api.HelloResponse.entry_bytes_max]
         const seen = hello[api.HelloResponse.epoch]
@@ -253,9 +256,6 @@ class Caller {
         if (unsafe) throw fail(unsafe)
         if (request.local && this.ring.remote.has(String(hello[api.HelloResponse.node]))) {
           throw new Refused({ code: CODES.UNAVAILABLE, why: 'the node is in another data centre', landed: false, afterMs: 0 })
-        }
-        if (dedicated && hello[api.HelloResponse.api_version] < WAITS_SINCE) {
-          throw new Refused(unknownCall(`${request.call} requires version 0.11.0 or later`))
         }
         if (limit.left <= 0) { // The event loop was blocked until after the deadline.
           queued = true
@@ -280,6 +280,7 @@ class Caller {
           sent = writer.at
         })
         if (this.options.around) noteTiming(request, answer)
+        if (answer.good && request.call === 'get' && isPartial(answer.good, GET_FIELDS)) throw new Refused(PARTIAL_READ)
         if (answer.good) {
           if (this.options.onCall) this.#reportAttempt(request, node, tries.length + 1, began, undefined, sent)
           this.#budget = Math.min(this.#budget + BUDGET_BACK, BUDGET)
@@ -426,11 +427,6 @@ class Caller {
     } catch (why) {
       return void hookFailed('trace', why)
     }
-  }
-
-  /** Whether a member runs a release in which a read cannot extend the TTL (a touch). All nodes of the cluster then ignore touches. */
-  get mayIgnoreTouches() {
-    return this.hasNodeBefore(TOUCH_SINCE)
   }
 
   /**

@@ -3,14 +3,11 @@
 /** No TTL was given, so the table's default applies. */
 const OF_THE_TABLE = undefined
 const NEVER = 0n
-/**
- * A touch (a read that extends the TTL) sets 1.25 times the requested TTL. Nodes use this factor, and so does the library when it emulates
- * a touch for older nodes.
- */
+/** A touch (a read that extends the TTL) sets this multiple of the requested TTL. */
 const SPARE = 1.25
 
 /**
- * Returns the request fields for an expiry time. Both expires_us and ttl_s are sent, because nodes before 0.3.0 know only ttl_s.
+ * Returns the request fields for an expiry time.
  * @param {bigint | undefined} expires
  */
 function lifetime(expires) {

@@ -1,7 +1,7 @@
 // The atomic increment of serial tables.
 
 const api = require('./api.js')
-const { CODES, NotANumber, OutcomeUnknown, OutOfBounds, Overflow, Rejected } = require('./errors.js')
+const { NotANumber, OutOfBounds, Overflow, Rejected } = require('./errors.js')
 
 /** @typedef {import('./table.js').WriteOptions & { min?: number | bigint, max?: number | bigint }} IncrementOptions */
 
@@ -43,34 +43,23 @@ class Increment {
    */
   async apply(requests, key, limit) {
     await requests.onlySerial('increment', key, this.options, limit)
-    try {
-      const { good } = await requests.call('increment', key, this.options, limit, {
-        write: true,
-        achieved: api.IncrementResponse.achieved,
-        settled: value => this.#typed(value),
-        fields: (writer, request) => {
-          writer.i64(api.IncrementRequest.amount, this.by)
-          // Without explicit bounds, the node is told to refuse a result outside JavaScript's safe integers, before anything is written.
-          writer.i64(api.IncrementRequest.min, this.min ?? (this.wide ? undefined : -SAFE))
-          writer.i64(api.IncrementRequest.max, this.max ?? (this.wide ? undefined : SAFE))
-          writer.i64(api.IncrementRequest.ttl_s, this.options?.ttl)
-          request(api.IncrementRequest.options)
-          writer.i64(api.IncrementRequest.ttl_ms, this.options?.ttlMs)
-          writer.flag(api.IncrementRequest.adds_ttl, this.options?.ttl ? true : undefined)
-        }
-      })
-      const left = good[api.IncrementResponse.expires_in_ms]
-      return this.#result(good[api.IncrementResponse.outcome], good[api.IncrementResponse.value] ?? 0n, left === undefined ? undefined : Number(left))
-    } catch (why) {
-      if (!(why instanceof OutcomeUnknown) || why.code !== CODES.UNSUPPORTED) throw why
-      // One attempt was lost, and the retry reached a node too old for increments. Such a node can still report whether the first attempt
-      // was applied.
-      if (!await why.settle({ timeout: Math.max(limit.left, 1), signal: limit.signal })) {
-        throw new Rejected(`${NOT_APPLIED} a node does not support it: ${why.tries.at(-1)?.why}`, CODES.UNSUPPORTED, why.tries)
+    const { good } = await requests.call('increment', key, this.options, limit, {
+      write: true,
+      achieved: api.IncrementResponse.achieved,
+      settled: value => this.#typed(value),
+      fields: (writer, request) => {
+        writer.i64(api.IncrementRequest.amount, this.by)
+        // Without explicit bounds, the node is told to refuse a result outside JavaScript's safe integers, before anything is written.
+        writer.i64(api.IncrementRequest.min, this.min ?? (this.wide ? undefined : -SAFE))
+        writer.i64(api.IncrementRequest.max, this.max ?? (this.wide ? undefined : SAFE))
+        writer.i64(api.IncrementRequest.ttl_s, this.options?.ttl)
+        request(api.IncrementRequest.options)
+        writer.i64(api.IncrementRequest.ttl_ms, this.options?.ttlMs)
+        writer.flag(api.IncrementRequest.adds_ttl, this.options?.ttl ? true : undefined)
       }
-      if (why.value === undefined) throw why
-      return { value: why.value, expiresInMs: why.expiresInMs }
-    }
+    })
+    const left = good[api.IncrementResponse.expires_in_ms]
+    return this.#result(good[api.IncrementResponse.outcome], good[api.IncrementResponse.value] ?? 0n, left === undefined ? undefined : Number(left))
   }
 
   /** @param {bigint} value */

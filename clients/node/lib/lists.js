@@ -29,8 +29,6 @@ function common(from, to) {
 class Cursor {
   /** @type {Buffer | undefined} */
   #place
-  /** Whether the node returns keys outside the range, as older nodes do. */
-  #sifts = false
 
   /** @param {import('./requests.js').Requests} requests @param {ListOptions} [options] @param {true} [keysOnly] */
   constructor(requests, options = {}, keysOnly) {
@@ -46,12 +44,11 @@ class Cursor {
 
   /**
    * Fetches the ScanEntry structs of the next page, which may be empty.
-   * @param {boolean} [exact] whether the page token must resume the scan directly after the last entry returned
    * @returns {Promise<Fields[]>}
    */
-  async next(exact) {
+  async next() {
     const { requests, options, prefix, from, to } = this
-    const asked = this.left === Infinity || (this.#sifts && !exact) ? 0 : Math.min(this.left, ASKED_MOST)
+    const asked = this.left === Infinity ? 0 : Math.min(this.left, ASKED_MOST)
     const { good } = await requests.limited(options, limit => requests.caller.call({
       call: 'scan',
       table: requests.name,
@@ -73,10 +70,7 @@ class Cursor {
       }
     }, limit))
     /** @type {Fields[]} */
-    const sent = good[api.ScanResponse.entries]
-    const within = sent.filter(one => !(from && from.compare(one[api.ScanEntry.key]) > 0) && !(to && to.compare(one[api.ScanEntry.key]) <= 0))
-    this.#sifts ||= within.length < sent.length
-    const found = within.slice(0, this.left)
+    const found = good[api.ScanResponse.entries].slice(0, this.left)
     this.left -= found.length
     this.#place = unlessEmpty(good[api.ScanResponse.page])
     this.ended = !this.#place || this.left === 0
@@ -95,7 +89,7 @@ class Cursor {
       this.#place = Buffer.from(after, 'base64url')
     }
     const entries = []
-    while (!this.ended) for (const one of await this.next(true)) entries.push(this.entry(one))
+    while (!this.ended) for (const one of await this.next()) entries.push(this.entry(one))
     return { entries, next: this.#place?.toString('base64url') }
   }
 

@@ -325,7 +325,10 @@ class Place {
     if (token && !token.startsWith(PAGE)) throw refused('the page token is not one that a scan returned')
     const last = token?.slice(PAGE.length)
     const way = wanted[api.ScanRequest.reverse] ? -1 : 1
-    const all = [...table.cells].filter(([key, cell]) => key.startsWith(prefix) && cell.alive().length && (!last || way * table.order(key, last) > 0))
+    const from = wanted[api.ScanRequest.from_key]?.toString('latin1') ?? ''
+    const to = wanted[api.ScanRequest.to_key]?.toString('latin1')
+    const isWanted = (/** @type {string} */ key) => key.startsWith(prefix) && key >= from && (!to || key < to)
+    const all = [...table.cells].filter(([key, cell]) => isWanted(key) && cell.alive().length && (!last || way * table.order(key, last) > 0))
     const found = all.sort(([a], [b]) => way * table.order(a, b)).slice(0, wanted[api.ScanRequest.limit] || undefined)
     return {
       [api.ScanResponse.page]: found.length < all.length ? Buffer.from(PAGE + found[found.length - 1][0], 'latin1') : undefined,

@@ -58,7 +58,7 @@ const WRONG = {
 }
 
 /**
- * Returns the options with the TTL rounded up to whole seconds in `ttl`, which older nodes use. `ttlMs` is kept, and sent as well, only if
+ * Returns the options with the TTL rounded up to whole seconds in `ttl`. `ttlMs` is kept, and sent as well, only if
  * the TTL has a fraction of a second.
  * @template {{ ttl?: number, ttlMs?: number }} T
  * @param {T | undefined} options

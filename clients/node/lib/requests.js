@@ -1,12 +1,13 @@
 // The single-key requests from which the calls of a table are built.
 
 const api = require('./api.js')
-const { CODES, doomsWrite, isWriteRefused, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
-const { encoded, Entry, entryOf, inside, removed, written } = require('./entry.js')
-const { expiry, lifetime, SPARE } = require('./expiry.js')
+const { CODES, doomsWrite, isWriteRefused, OutcomeUnknown, Rejected } = require('./errors.js')
+const { Entry, entryOf, inside, removed, written } = require('./entry.js')
+const { expiry, lifetime } = require('./expiry.js')
 const { failure } = require('./failure.js')
 const { hookFailed } = require('./log.js')
 const { check, IS_MERGED, STRICT_READS } = require('./options.js')
+const { GET_FIELDS } = require('./partial-reads.js')
 const { observe } = require('./timing.js')
 const { valuesOf } = require('./values.js')
 
@@ -17,9 +18,6 @@ const { valuesOf } = require('./values.js')
 const NOTHING = Buffer.alloc(0)
 const UNSTOPPABLE = ['renew', 'release'] // the calls of a lock that run even if the `around` hook throws
 const RESENT_WITH_TTL = /** @type {string[]} */ ([api.REASON_ALREADY_EXPIRED, api.REASON_REQUEST_ID_TOO_OLD])
-const TOUCHES = 3 // how often to try extending a TTL by a conditional write, on old nodes whose reads cannot extend it
-
-const FOUND = { values: api.GetResponse.values, context: api.GetResponse.context, achieved: api.GetResponse.achieved, degraded: api.GetResponse.degraded }
 
 // The names and the Thrift field IDs of the calls that replace a value.
 const PUT = {
@@ -243,32 +241,7 @@ class Requests {
    * @param {number} [touchMs]
    */
   async read(key, options, limit, withoutValues, touchMs) {
-    return entryOf(this.kind, key, await this.find(key, options, limit, withoutValues, touchMs), FOUND)
-  }
-
-  /**
-   * Reads a key and extends its TTL (a touch). If any node runs release 0.6, the cluster ignores touches, so the library extends the TTL
-   * with a conditional write. Newer clusters never get that write, because it could undo a concurrent remove.
-   * @param {Buffer} key
-   * @param {number} ms
-   * @param {CallOptions | undefined} options
-   * @param {Limit} limit
-   */
-  async touch(key, ms, options, limit) {
-    for (let tries = 1; ; ++tries) {
-      // The TTL counts as extended if the value lives until this time, which allows for a little clock skew.
-      const wanted = Date.now() + ms - Math.min(ms / 10, 1000)
-      const entry = await this.read(key, options, limit, undefined, ms)
-      const { expires, found } = inside(entry)
-      if (!expires || Number(expires / 1000n) >= wanted || !this.caller.mayIgnoreTouches) return entry
-      const data = found.length === 1 ? found[0] : encoded(entry)
-      try {
-        if (await this.replaceIfUnchanged(entry, data, { ...options, ttl: Math.ceil(SPARE * ms / 1000) }, limit) || tries === TOUCHES) return entry
-      } catch (why) {
-        if (!(why instanceof Unavailable || why instanceof OutcomeUnknown)) throw why
-        return entry // The read is still valid, and the entry's `expires` shows that the TTL was not extended.
-      }
-    }
+    return entryOf(this.kind, key, await this.find(key, options, limit, withoutValues, touchMs), GET_FIELDS)
   }
 
   /**
@@ -456,8 +429,7 @@ class Requests {
   }
 
   /**
-   * Rejects the call unless the table is serial. The client must check this, because a node of an older release would accept the
-   * conditional write in any table, and two concurrent clients could both succeed.
+   * Rejects the call unless the table is serial. In any other table, two concurrent clients could both succeed.
    * @param {string} call
    * @param {Buffer} key
    * @param {CallOptions | undefined} options

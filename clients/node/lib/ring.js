@@ -4,8 +4,6 @@ const api = require('./api.js')
 const { ordered, xxh3 } = require('./token.js')
 
 const HASHED_BYTES_MAX = 240
-/** The token functions of the bundled partitioners, for nodes before 0.14.0, which do not report one. */
-const RELEASED_FUNCTIONS = new Map([['equal_partitions', 'xxh3'], ['hash_ring', 'xxh3'], ['ordered', 'key_prefix']])
 
 /** @typedef {{ address: string, node: string, datacentre: string }} Member */
 
@@ -97,7 +95,7 @@ class Ring {
       : `no node is in the data centre ${this.datacentre}: set the datacentre option to one of ${[...centres].sort().join(', ')}`
     const remote = advertised.filter(one => one.datacentre !== this.datacentre)
     this.remote = new Set(remote.length < advertised.length ? remote.map(one => one.node) : [])
-    const tokenFunction = String(ring[api.RingResponse.token_function] ?? '') || RELEASED_FUNCTIONS.get(String(ring[api.RingResponse.partitioner]))
+    const tokenFunction = String(ring[api.RingResponse.token_function] ?? '')
     const known = tokenFunction === 'xxh3' || tokenFunction === 'key_prefix'
     this.#token = tokenFunction === 'key_prefix' ? ordered : xxh3
     this.#longest = tokenFunction === 'key_prefix' ? Infinity : HASHED_BYTES_MAX

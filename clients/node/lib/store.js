@@ -16,9 +16,8 @@ const { VERSION } = require('./version.js')
 const TIMEOUT_MS = 2000
 const CONNECTIONS = 2
 const CLIENT = `ashlar-node ${VERSION}`
-/** The bundled resolvers whose values never expire. Nodes before 0.9.0 would create such a table with a TTL, and its CRDTs would ignore the TTL. */
+/** The bundled resolvers whose values never expire. Releases before 0.9.0 have created such tables with a TTL, which is now refused. */
 const RELEASED_WITHOUT_EXPIRY = new Set(['crdt'])
-const TTL_CHECK_SINCE = 8 // the first API version in which a node refuses such a table itself
 
 class Store {
   #caller
@@ -77,9 +76,8 @@ class Store {
   }
 
   /**
-   * Handles the creation of a CRDT table with a TTL, which nodes before 0.9.0 allowed. Returns whether to send the request to a node.
-   * If the table exists already, it returns false, so that an application that calls createTable at every start keeps working.
-   * Otherwise it throws Rejected if a node is too old to refuse the table itself.
+   * Returns whether to ask a node for a CRDT table with a TTL. That is not the case if the table exists already, so that an application
+   * that calls createTable at every start keeps working.
    * @param {string} name
    * @param {import('./admin.js').TableFacts} facts
    */
@@ -90,9 +88,7 @@ class Store {
       return false
     } catch (why) {
       if (!(why instanceof Rejected)) throw why
-      if (!this.#caller.hasNodeBefore(TTL_CHECK_SINCE)) return true
-      throw new Rejected(`table ${name} was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. ` +
-        'Leave out the TTL, or keep counters that must expire in a serial table')
+      return true
     }
   }
 

@@ -12,6 +12,7 @@ const { Cursor } = require('./lists.js')
 const { Lock } = require('./lock.js')
 const { afterChange, Counter, encodeSteps, MergingMap, MergingSet, Register } = require('./operations.js')
 const { check, inSeconds } = require('./options.js')
+const { lacksReplicas } = require('./partial-reads.js')
 const { Removal } = require('./removal.js')
 const { PUT, Requests } = require('./requests.js')
 const { stream } = require('./stream.js')
@@ -40,8 +41,8 @@ class Table {
   async get(key, options) {
     const bytes = keyBytes(key)
     return this.#requests.within('get', 'get', options, async limit => {
-      const entry = await (options?.touchMs === undefined ? this.#requests.read(bytes, options, limit)
-        : this.#requests.touch(bytes, Math.ceil(options.touchMs), options, limit))
+      const touchMs = options?.touchMs === undefined ? undefined : Math.ceil(options.touchMs)
+      const entry = await this.#requests.read(bytes, options, limit, undefined, touchMs)
       if (inside(entry).found.length > 1) entry.value // Evaluating the getter merges the siblings or throws a SiblingsError.
       return entry
     })
@@ -281,7 +282,8 @@ class Table {
           }
         })
         if (!kind) return undefined
-        const sum = good[api.PutResponse.sum]
+        // A node before 1.0.0 also reports the part of a counter that a fallback node holds.
+        const sum = lacksReplicas(good[api.PutResponse.achieved]) ? undefined : good[api.PutResponse.sum]
         if (kind === 'counter' && sum !== undefined) return Buffer.from(String(sum))
         return find(kind, options, limit).catch(why => { throw afterChange(why) })
       }),

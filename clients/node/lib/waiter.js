@@ -2,10 +2,8 @@
 
 const api = require('./api.js')
 const { WAIT_MS } = require('./dedicated.js')
-const { AshlarError, CODES, Unavailable } = require('./errors.js')
+const { Unavailable } = require('./errors.js')
 
-// How long to poll after a node has rejected wait_for_write as unsupported. The call is then tried again, in case the node was upgraded.
-const POLL_FOR_MS = 30_000
 const [OVERDUE_LEAST_MS, OVERDUE_MOST_MS] = [20, 500]
 
 /**
@@ -31,7 +29,6 @@ class Waiter {
   #group
   /** @type {Buffer | undefined} */
   #mark
-  #pollUntil = 0
 
   /**
    * @param {import('./requests.js').Requests} requests
@@ -53,12 +50,11 @@ class Waiter {
 
   /**
    * Waits until the key may have been written since the previous call returned, or until `due`. The first call returns at once. If the long
-   * poll fails or the node does not support it, this method only pauses, so that the caller polls.
+   * poll fails, this method only pauses, so that the caller polls.
    * @param {number} due
    */
   async wait(due) {
     const left = () => Math.max(Math.ceil(due - performance.now()), 0)
-    if (performance.now() < this.#pollUntil) return this.#dedicated.backOff(left())
     try {
       for (;;) {
         const mark = this.#mark
@@ -68,9 +64,8 @@ class Waiter {
       }
     } catch (why) {
       this.#mark = undefined
-      if (why instanceof AshlarError && why.code === CODES.UNSUPPORTED) this.#pollUntil = performance.now() + POLL_FOR_MS
-      else if (why instanceof Unavailable) await this.#dedicated.backOff(left())
-      else throw why
+      if (!(why instanceof Unavailable)) throw why
+      await this.#dedicated.backOff(left())
     }
   }
 

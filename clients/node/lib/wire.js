@@ -258,9 +258,9 @@ function refusalOf({ bad, refused }) {
   if (!bad) return unknownCall(refused)
   const code = bad[api.StoreError.error_code]
   const why = String(bad[api.StoreError.detail])
-  const landed = bad[api.StoreError.may_have_landed] ?? !bad[api.StoreError.retry_safe] // Nodes before 0.3.0 do not report may_have_landed.
+  const landed = bad[api.StoreError.may_have_landed] ?? false
   const reason = bad[api.StoreError.reason]?.toString() || reasonOfOlderNode(code, why, landed)
   return { code, reason, why, landed, afterMs: bad[api.StoreError.retry_after_ms] ?? 0 }
 }
 
-module.exports = { Damaged, Reader, Writer, read, refusalOf, unknownCall }
+module.exports = { Damaged, Reader, Writer, read, refusalOf }

@@ -13,15 +13,14 @@ from ._connect import addresses_of
 from ._connection import OPENING, Answer, addresses_of as look_up, host_and_port, sentence, written
 from ._rules import ELSEWHERE, LATER, Core, Steps
 from ._values import Ttl, table_ttl, ttl_seconds
-from .errors import CONFLICT, INVALID_REQUEST, OutcomeUnknown, Rejected, Unavailable, rejection
+from .errors import CONFLICT, OutcomeUnknown, Rejected, Unavailable, rejection
 
 PORT = 7312
 PAUSE = 0.1
 SHARES = 3  # The timeout is divided among at most this many nodes, so that a node that hangs leaves time to try the others.
 HEARD = 10.0  # seconds within which every node is expected to learn of a new table
-# The bundled resolvers whose values never expire. Nodes before 0.9.0 would create such a table with a TTL, and its CRDTs would ignore the TTL.
+# The bundled resolvers whose values never expire. Releases before 0.9.0 have created such tables with a TTL, which is now refused.
 RELEASED_WITHOUT_EXPIRY = frozenset({"crdt"})
-TTL_CHECK_SINCE = 8  # the first API version in which a node refuses such a table itself
 
 
 def ports_of(core: Core, admin: Union[str, Sequence[str], None]) -> List[str]:
@@ -62,8 +61,7 @@ def ask(node: str, host: str, tls: Optional[ssl.SSLContext], frame: bytes, until
 
 
 def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_by: str) -> Tuple[bytes, List[bytes], int]:
-    """Returns the name of the Thrift call, its encoded fields, and the ID of its timeout field. Only set_table supports key groups, but
-    older nodes lack that call, so create_table is used whenever possible."""
+    """Returns the name of the Thrift call, its encoded fields, and the ID of its timeout field. Only set_table supports key groups."""
     if group_by:
         settings = {"group-by": group_by, "resolver": resolver, "replicas": str(replicas or ""), "ttl": f"{table_ttl(ttl)}s" if ttl else ""}
         facts = [codec.text(api.FACT_NAME, one.encode()) + codec.text(api.FACT_TEXT, said.encode()) + b"\0" for one, said in settings.items() if said]
@@ -78,20 +76,15 @@ def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_b
 
 
 def may_create(core: Core, name: str, resolver: str, ttl: Optional[Ttl], timeout: float) -> Steps[bool]:
-    """Handles the creation of a CRDT table with a TTL, which nodes before 0.9.0 allowed. Returns whether to send the request to a node.
-
-    If the table exists already, it returns False, so that an application that calls create_table() at every start keeps working.
-    Otherwise it raises Rejected if a node is too old to refuse the table itself."""
+    """Returns whether to send the request to a node. That is not the case for a CRDT table with a TTL that exists already, so that an
+    application that calls create_table() at every start keeps working."""
     if resolver not in RELEASED_WITHOUT_EXPIRY or not ttl or not ttl_seconds(ttl):
         return True
     calls: Calls[bytes] = Calls(core, name, None, None, timeout, None)
     try:
         yield from calls.read_context(b"-", calls.limits(None, None))
     except Rejected:
-        if not core.has_node_before(TTL_CHECK_SINCE, core.ring.nodes + core.ring.seeds):
-            return True
-        raise Rejected(f"table {name!r} was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. "
-                       "Leave out the TTL, or keep counters that must expire in a serial table", INVALID_REQUEST) from None
+        return True
     return False
 
 

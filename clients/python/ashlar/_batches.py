@@ -7,9 +7,9 @@ from . import _api as api, _codec as codec
 from ._calls import Calls, is_crowded, is_degraded, reading
 from ._codec import Fields, flag, text
 from ._entry import Entry, key_text
-from ._rules import ELSEWHERE, LATER, NO_QUORUM, OVERWRITE, READ, WRITE, Limits, Steps, Try, new_id
+from ._rules import ELSEWHERE, LATER, NO_QUORUM, OVERWRITE, PARTIAL_READ, READ, WRITE, Limits, Steps, Try, new_id
 from ._values import Key, Quorum, Ttl, key_bytes, ttl_fields
-from .errors import NO_SPACE, OVERLOADED, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, reason_of_older_node, rejection
+from .errors import NO_SPACE, OVERLOADED, UNAVAILABLE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, reason_of_older_node, rejection
 
 V = TypeVar("V")
 Items = Union[Mapping[str, V], Mapping[bytes, V], Iterable[Tuple[Key, V]]]
@@ -27,16 +27,15 @@ class Batch(NamedTuple):
     status: int
     code: int
     detail: int
-    safe: int
     after: int
     reason: int
 
 
 MULTI_GET = Batch(b"multi_get", READ, api.MULTI_GET_REQUEST_KEYS, api.MULTI_GET_REQUEST_OPTIONS, api.MULTI_GET_RESPONSE_ITEMS, api.MULTI_GET_ITEM_STATUS,
-                  api.MULTI_GET_ITEM_ERROR_CODE, api.MULTI_GET_ITEM_DETAIL, api.MULTI_GET_ITEM_RETRY_SAFE, api.MULTI_GET_ITEM_RETRY_AFTER_MS,
+                  api.MULTI_GET_ITEM_ERROR_CODE, api.MULTI_GET_ITEM_DETAIL, api.MULTI_GET_ITEM_RETRY_AFTER_MS,
                   api.MULTI_GET_ITEM_REASON)
 MULTI_PUT = Batch(b"multi_put", WRITE, api.MULTI_PUT_REQUEST_ITEMS, api.MULTI_PUT_REQUEST_OPTIONS, api.MULTI_PUT_RESPONSE_ITEMS, api.MULTI_PUT_ITEM_STATUS,
-                  api.MULTI_PUT_ITEM_ERROR_CODE, api.MULTI_PUT_ITEM_DETAIL, api.MULTI_PUT_ITEM_RETRY_SAFE, api.MULTI_PUT_ITEM_RETRY_AFTER_MS,
+                  api.MULTI_PUT_ITEM_ERROR_CODE, api.MULTI_PUT_ITEM_DETAIL, api.MULTI_PUT_ITEM_RETRY_AFTER_MS,
                   api.MULTI_PUT_ITEM_REASON)
 
 
@@ -84,6 +83,9 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
         # Whether it is safe to retry an item that may already have been applied.
         safe = not calls.core.risk_of_retry(calls.table, kind)
         for place, item in zip(part, good[batch.items]):
+            if not kind and item.get(batch.status) == api.STATUS_OK and codec.is_partial(
+                    item.get(api.MULTI_GET_ITEM_DEGRADED), item.get(api.MULTI_GET_ITEM_ACHIEVED), item.get(api.MULTI_GET_ITEM_VALUES)):
+                item = {batch.code: UNAVAILABLE, batch.detail: PARTIAL_READ}
             if item.get(batch.status) == api.STATUS_OK:
                 found[place] = item
                 failed.pop(place, None)
@@ -187,7 +189,7 @@ def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], 
 def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarError]:
     """Returns whether the failure of a batch item is transient, and the error to report if no retry succeeds."""
     code, why = item.get(batch.code, 0), item.get(batch.detail, b"").decode(errors="replace")
-    landed = bool(batch.kind and item.get(api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, not item.get(batch.safe)))
+    landed = bool(batch.kind and item.get(api.MULTI_PUT_ITEM_MAY_HAVE_LANDED))
     reason = item.get(batch.reason, b"").decode(errors="replace") or reason_of_older_node(code, why, landed)
     passing = code in LATER or code in ELSEWHERE
     if unknown or landed:

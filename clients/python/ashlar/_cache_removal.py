@@ -1,7 +1,7 @@
 """Removes many entries of a cache with few requests.
 
-The API has no batch removal, so the values are rewritten in batches with the shortest TTL, and the call waits until they have expired. On
-nodes before 0.13.0 that takes a second. The whole value is rewritten, because older libraries would return a placeholder as cached data.
+The API has no batch removal, so the values are rewritten in batches with the shortest TTL, and the call waits until they have expired. The
+whole value is rewritten, because older libraries would return a placeholder as cached data.
 """
 from __future__ import annotations
 

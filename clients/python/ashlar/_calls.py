@@ -2,12 +2,10 @@
 both run them."""
 from __future__ import annotations
 
-import math
-import time
 from typing import Any, Callable, Generic, Literal, NamedTuple, Optional, Sequence, TypeVar, Union
 
 from . import _api as api
-from ._codec import Fields, flag, i64, text
+from ._codec import Fields, flag, i64, lacks_replicas, text
 from ._contention import Contender
 from ._entry import NOT_YET, VALUE, Entry
 from ._nodes import PATIENCE
@@ -22,10 +20,7 @@ R = TypeVar("R")
 Change = Callable[[Any], Any]
 LIMIT_MAX = 60.0
 UNREAD = 60.0  # seconds for which writes skip the read of the causal context after a read was denied for lack of permission
-# A touch (a read that extends the TTL) sets 1.25 times the requested TTL. The library does the same when it emulates a touch for older
-# nodes.
-SPARE = 1.25
-TOUCHES = 3  # how often to try extending a TTL by a conditional write, on old nodes whose reads cannot extend it
+SPARE = 1.25  # A touch (a read that extends the TTL) sets this multiple of the requested TTL.
 TIME_MIN = 0.05  # The seconds that must remain for another attempt. With less, the write would probably time out with an unknown outcome.
 CROWDED = (api.REASON_TOO_MANY_SIBLINGS, api.REASON_SIBLINGS_TOO_LARGE, api.REASON_BLIND_PUT)  # The key takes no further sibling.
 RESENT_WITH_TTL = (api.REASON_ALREADY_EXPIRED, api.REASON_REQUEST_ID_TOO_OLD)
@@ -187,23 +182,8 @@ class Calls(Generic[V]):
         return entry
 
     def touch(self, key: bytes, seconds: float, limits: Limits) -> Steps[Entry[V]]:
-        """Reads a key and extends its TTL (a touch). If any node runs release 0.6, the cluster ignores touches, so the library extends the
-        TTL with a conditional write. Newer clusters never get that write, because it could undo a concurrent remove."""
-        for _ in range(TOUCHES):
-            # The TTL counts as extended if the value lives until this time, which allows for a little clock skew.
-            wanted = time.time() + seconds - min(seconds / 10, 1)
-            entry = yield from self.read(key, limits, ttl_fields(seconds, api.GET_REQUEST_TOUCH_S, api.GET_REQUEST_TOUCH_MS))
-            end = entry._end()
-            if not end or end / 1e6 >= wanted:
-                break
-            if not self.core.may_ignore_touches():
-                break
-            try:
-                if (yield from self.replace_if_unchanged(entry, self.encoded(entry), math.ceil(SPARE * seconds), limits)):
-                    break
-            except (Unavailable, OutcomeUnknown):
-                break  # The read is still valid, and the entry's `expires` shows that the TTL was not extended.
-        return entry
+        """Reads a key and extends its TTL. No write makes up for a touch that fails, because it could undo a concurrent remove."""
+        return self.read(key, limits, ttl_fields(seconds, api.GET_REQUEST_TOUCH_S, api.GET_REQUEST_TOUCH_MS))
 
     def write_with_expiry(self, entry: Entry[V], ttl: Optional[Ttl], write: Callable[[Optional[float]], Steps[R]]) -> Steps[R]:
         """Calls `write` with `ttl`, where None keeps the entry's expiry time. If the node rejects that time as already past, the write is
@@ -319,8 +299,7 @@ class Calls(Generic[V]):
         return entry
 
     def only_serial(self, call: str, key: bytes, limits: Limits) -> Steps[None]:
-        """Rejects the call unless the table is serial. The client must check this, because a node of an older release would accept the
-        conditional write in any table, and two concurrent clients could both succeed."""
+        """Rejects the call unless the table is serial. In any other table, two concurrent clients could both succeed."""
         if not self.serial:
             yield from self.read_context(key, limits)
         if not self.serial:
@@ -384,7 +363,8 @@ class Calls(Generic[V]):
     # CRDTs.
 
     def operate(self, key: Key, steps: Sequence[bytes], limits: Limits) -> Steps[Optional[int]]:
-        """Sends a CRDT operation. Returns the counter's new value if the node reports one."""
+        """Sends a CRDT operation. Returns the counter's new value if the node reports one. A node before 1.0.0 also reports the part
+        of a counter that a fallback node holds, which is ignored."""
         if not 1 <= len(steps) <= 100:
             raise Rejected(f"a CRDT operation must have 1 to 100 changes, not {len(steps)}")
         raw = key_bytes(key)
@@ -392,7 +372,7 @@ class Calls(Generic[V]):
         request = Try(b"put", self.table, before, PUT.options, OPERATION, new_id(), flag(api.PUT_REQUEST_OPERATION, True))
         good = yield from self.core.call(request, raw, limits)
         total: Optional[int] = good.get(api.PUT_RESPONSE_SUM)
-        return total
+        return None if lacks_replicas(good.get(api.PUT_RESPONSE_ACHIEVED)) else total
 
     def add(self, key: Key, amount: int, path: Path, limits: Limits) -> Steps[int]:
         """Adds to a counter and returns its new value."""

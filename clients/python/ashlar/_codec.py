@@ -6,7 +6,7 @@ may contain fields that this library does not know. _api.py names Ashlar's field
 from __future__ import annotations
 
 import struct
-from typing import Any, Dict, Optional, Tuple
+from typing import Any, Dict, List, Optional, Tuple
 
 from . import _api as api
 from .errors import reason_of_older_node
@@ -126,9 +126,20 @@ def failure(code: int, detail: bytes, safe: bool, reason: str = "") -> Fields:
     return {api.STORE_ERROR_ERROR_CODE: code, api.STORE_ERROR_DETAIL: detail, api.STORE_ERROR_RETRY_SAFE: safe, api.STORE_ERROR_REASON: reason.encode()}
 
 
+def lacks_replicas(achieved: Optional[Fields]) -> bool:
+    """Whether only fallback nodes have responded to a request."""
+    return achieved is not None and achieved.get(api.ACHIEVED_OWNERS) == 0
+
+
+def is_partial(flagged: Optional[bool], achieved: Optional[Fields], versions: Optional[List[Fields]]) -> bool:
+    """Whether a node before 1.0.0, which sends no flag `degraded`, has returned a CRDT or a missing key from fallback nodes alone. Later
+    nodes fail such a read as unavailable, and so does the library."""
+    return flagged is None and lacks_replicas(achieved) and not any(one.get(api.VERSION_VALUE_KIND, b"plain") == b"plain" for one in versions or ())
+
+
 def refusal(bad: Fields) -> Tuple[int, str, bool, str]:
-    """Returns the code and the message of a StoreError, whether the write may have been applied, and the reason. Nodes before 0.3.0 do not
-    report `may_have_landed`, so it is then inferred from `retry_safe`."""
+    """Returns the code and the message of a StoreError, whether the write may have been applied, and the reason. An error that failure()
+    has built states only `retry_safe`."""
     code, message = bad[api.STORE_ERROR_ERROR_CODE], bad.get(api.STORE_ERROR_DETAIL, b"").decode(errors="replace")
     landed = bool(bad.get(api.STORE_ERROR_MAY_HAVE_LANDED, not bad.get(api.STORE_ERROR_RETRY_SAFE)))
     return code, message, landed, bad.get(api.STORE_ERROR_REASON, b"").decode(errors="replace") or reason_of_older_node(code, message, landed)

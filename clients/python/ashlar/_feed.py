@@ -11,10 +11,9 @@ from ._entry import Entry, key_text
 from ._rules import Steps, Try
 from ._values import Quorum, level
 from ._waits import PAUSE_MAX, WAIT, Backoff, LongPolls
-from .errors import UNSUPPORTED, Rejected
+from .errors import Rejected
 
 V = TypeVar("V")
-FEED_SINCE = 9  # the first API version with change feeds
 Kind = Literal["change", "snapshot_begin", "snapshot_end", "progress"]
 Share = Optional[Tuple[int, int]]
 SHARES_MAX = 65536
@@ -91,14 +90,9 @@ class Feed(Generic[V]):
         return request
 
     def changes(self) -> Steps[None]:
-        core, clock = self.calls.core, self.calls.core.clock
+        clock = self.calls.core.clock
         began = clock()
-        try:
-            page = yield from self.polls.attempt(self.request())
-        except Rejected as why:
-            if why.code == UNSUPPORTED and core.has_node_before(FEED_SINCE, core.ring.nodes + core.ring.seeds):
-                raise Rejected("a change feed needs Ashlar 0.11.0 or later on every node, but a node runs an older release", UNSUPPORTED) from None
-            raise
+        page = yield from self.polls.attempt(self.request())
         if page is None:
             yield max(self.backoff.pause(), self.polls.retry_after)
             return

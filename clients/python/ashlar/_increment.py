@@ -8,7 +8,7 @@ from ._calls import Calls
 from ._codec import Fields, flag, i64, text
 from ._rules import WRITE, Limits, Steps, Try, new_id
 from ._values import Key, Ttl, key_bytes, seconds_left, ttl_fields
-from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED, NotANumber, OutcomeUnknown, OutOfBounds, Overflow, Rejected
+from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, NotANumber, OutOfBounds, Overflow, Rejected
 
 INT64 = range(-2**63, 2**63)
 
@@ -25,8 +25,7 @@ class EqualToInt(type):
 
 
 class Count(int, metaclass=EqualToInt):
-    """The result of an increment. `expires_in` is the key's remaining TTL in seconds, or None if it has no expiry time or its leader runs a
-    release before 0.13.0."""
+    """The result of an increment. `expires_in` is the key's remaining TTL in seconds, or None if it has no expiry time."""
 
     expires_in: Optional[float] = None
 
@@ -65,18 +64,7 @@ def increment(calls: Calls[Any], key: Key, by: int, low: Optional[int], high: Op
     yield from calls.only_serial("increment", raw, limits)
     request = Try(b"increment", calls.table, fields, api.INCREMENT_REQUEST_OPTIONS, WRITE, new_id(),
                   flag(api.INCREMENT_REQUEST_ADDS_TTL, True) if ttl else b"")
-    try:
-        return result((yield from calls.send(request, raw, limits)), by, low, high)
-    except OutcomeUnknown as unknown:
-        if unknown.code != UNSUPPORTED:
-            raise
-        # The first attempt got no response, and the retry reached a node too old for increments. That node can still report whether the
-        # first attempt was applied, so ask for the outcome.
-        if not (yield from calls.settle(raw, request.rid, limits, unknown)):
-            raise Rejected("the increment was not applied, because a node does not support it", UNSUPPORTED, unknown.tries) from None
-        if unknown.value is None:
-            raise
-        return count_of(unknown.value, unknown.expires_in)
+    return result((yield from calls.send(request, raw, limits)), by, low, high)
 
 
 def result(response: Fields, by: int, low: Optional[int], high: Optional[int]) -> Count:

@@ -38,9 +38,6 @@ class Range(NamedTuple):
     below: Optional[bytes]
     reverse: bool
 
-    def has(self, key: bytes) -> bool:
-        return self.first <= key and (self.below is None or key < self.below)
-
 
 def range_of(prefix: Key, from_key: Optional[Key], to_key: Optional[Key], reverse: bool = False) -> Range:
     first, below = key_bytes(from_key or b""), key_bytes(to_key or b"") or None
@@ -58,13 +55,12 @@ class Cursor(Generic[V]):
         self.calls, self.keys, self.left, self.keys_only = calls, keys, limit, keys_only
         self.timeout, self.quorum = timeout, quorum
         self.place, self.ended = b"", keys.below is not None and keys.below <= keys.first
-        self.sifts = False  # whether the node returns keys outside the range, as older nodes do
 
-    def scan(self, exact: bool = False) -> Steps[List[Entry[V]]]:
-        """Fetches the next page, which may be empty. With `exact`, it never fetches more entries than it returns, so that the page token
-        (`place`) can resume the scan without a gap."""
+    def scan(self) -> Steps[List[Entry[V]]]:
+        """Fetches the next page, which may be empty. It never fetches more entries than it returns, so that the page token (`place`) can
+        resume the scan without a gap."""
         calls, keys = self.calls, self.keys
-        asked = 0 if self.left is None or self.sifts and not exact else min(self.left, ASKED_MAX)
+        asked = 0 if self.left is None else min(self.left, ASKED_MAX)
         before = b"".join((calls._name, text(api.SCAN_REQUEST_PAGE, self.place) if self.place else b"", i32(api.SCAN_REQUEST_LIMIT, asked),
                            text(api.SCAN_REQUEST_PREFIX, keys.prefix) if keys.prefix else b"",
                            flag(api.SCAN_REQUEST_REVERSE, True) if keys.reverse else b"",
@@ -75,9 +71,7 @@ class Cursor(Generic[V]):
             yield from calls.core.first_ring(limits, False)  # The ring says which tables have key groups.
         group = calls.core.ring.group_of_prefix(calls.table, keys.prefix)
         good = yield from calls.core.call(Try(b"scan", calls.table, before, api.SCAN_REQUEST_OPTIONS, after=ends), group, limits)
-        sent = good.get(api.SCAN_RESPONSE_ENTRIES) or []
-        found = [one for one in sent if keys.has(one[api.SCAN_ENTRY_KEY])]
-        self.sifts = self.sifts or len(found) < len(sent)
+        found = good.get(api.SCAN_RESPONSE_ENTRIES) or []
         if self.left is not None:
             found = found[:self.left]
             self.left -= len(found)
@@ -93,7 +87,7 @@ def page(cursor: Cursor[V], after: Optional[str]) -> Steps[Page[V]]:
         cursor.place = base64.urlsafe_b64decode(after + "==")
     entries: List[Entry[V]] = []
     while not cursor.ended:
-        entries += yield from cursor.scan(exact=True)
+        entries += yield from cursor.scan()
     return Page(entries, cursor.place)
 
 

@@ -45,7 +45,7 @@ def each(work: Callable[[Any], Fields], item: Any, at: Batch) -> Fields:
     try:
         return {at.status: api.STATUS_OK, **work(item)}
     except Refused as why:
-        return {at.status: api.STATUS_FAILED, at.code: why.code, at.detail: str(why).encode(), at.safe: True, at.reason: why.reason.encode()}
+        return {at.status: api.STATUS_FAILED, at.code: why.code, at.detail: str(why).encode(), at.reason: why.reason.encode()}
 
 
 class Table:
@@ -281,14 +281,15 @@ class Place:
         return {MULTI_PUT.items: [each(one, item, MULTI_PUT) for item in wanted[MULTI_PUT.wanted]]}
 
     def scan(self, wanted: Fields) -> Fields:
-        """Returns one page of a scan. The page token contains the last key returned. Range bounds are ignored here, because the library
-        filters by them itself."""
+        """Returns one page of a scan. The page token contains the last key returned."""
         table, prefix, last = self.table(wanted), wanted.get(api.SCAN_REQUEST_PREFIX, b""), wanted.get(api.SCAN_REQUEST_PAGE)
         if last and not last.startswith(PAGE):
             raise Refused(INVALID_REQUEST, "the page token is not one that a scan returned")
         last = last and last[len(PAGE):]
         cells, reverse, with_values = table.cells, bool(wanted.get(api.SCAN_REQUEST_REVERSE)), not wanted.get(api.SCAN_REQUEST_KEYS_ONLY)
-        keys = sorted((key for key in cells if key.startswith(prefix) and cells[key].alive()), key=table.order, reverse=reverse)
+        first, below = wanted.get(api.SCAN_REQUEST_FROM_KEY, b""), wanted.get(api.SCAN_REQUEST_TO_KEY)
+        keys = sorted((key for key in cells if key.startswith(prefix) and first <= key and (not below or key < below) and cells[key].alive()),
+                      key=table.order, reverse=reverse)
         if last:
             keys = [key for key in keys if key != last and (table.order(key) < table.order(last)) == reverse]
         some = keys[:wanted.get(api.SCAN_REQUEST_LIMIT) or None]

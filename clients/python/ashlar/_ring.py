@@ -11,8 +11,6 @@ from ._codec import Fields
 from ._token import token
 
 REMEMBERED = 10_000  # the number of keys whose routes are cached
-# The token functions of the bundled partitioners, for nodes before 0.14.0, which do not report one.
-RELEASED_FUNCTIONS = {"equal_partitions": "xxh3", "hash_ring": "xxh3", "ordered": "key_prefix"}
 
 
 def readable(address: str) -> bool:
@@ -41,8 +39,7 @@ class Ring:
         members: List[Fields] = answer.get(api.RING_RESPONSE_MEMBERS) or []
         self.epoch: int = answer.get(api.RING_RESPONSE_EPOCH, 0)
         self.addresses: int = answer.get(api.RING_RESPONSE_ADDRESSES, 0)
-        partitioner = text(answer.get(api.RING_RESPONSE_PARTITIONER))
-        self._function = text(answer.get(api.RING_RESPONSE_TOKEN_FUNCTION)) or RELEASED_FUNCTIONS.get(partitioner)
+        self._function = text(answer.get(api.RING_RESPONSE_TOKEN_FUNCTION))
         advertised = [text(one.get(api.RING_MEMBER_ADDRESS)) for one in members]
         if reached:
             advertised = [reached_at(one, reached) for one in advertised]

@@ -32,8 +32,9 @@ NO_QUORUM = (UNAVAILABLE, TIMED_OUT)  # the errors with which a node says that t
 RETRY_BUDGET = 1000.0      # The number of retries that all calls of a store share. Each successful call adds 0.1 back.
 LATER_MIN, LATER_MAX = 1.0, 60.0  # the first and the longest delay, in seconds, before an incomplete ring is fetched again
 TOO_LATE = "the timeout expired before the request could be sent"
+PARTIAL_READ = b"no replica of the key is reachable, and only a replica can return a CRDT or report that a key does not exist"
 TAIL = 0.1            # seconds that the client waits beyond the timeout that it sends to the node, so that the response can arrive
-TOUCH_SINCE = 7       # the first API version in which a read can extend the TTL (a touch)
+OLDEST_API = 11       # the API version of 0.15.0, the oldest release that this library supports
 REPEATED_SINCE = 12   # the first API version in which a marked retry never replaces a newer write, in any kind of table
 HELLO = (codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
          + codec.flag(api.HELLO_REQUEST_OMIT_NEWEST_VALUE, True))
@@ -182,7 +183,6 @@ class Core(Nodes):
         self.unread: Dict[str, float] = {}
         self.api_versions: Dict[str, int] = {}  # the API version that each node reported in its last `hello`
         self.entry_limits: Dict[str, int] = {}  # the limits.entry_bytes that each node reported in its last `hello`
-        self.polls_until = 0.0  # after a node has rejected wait_for_write as unsupported, watches and lock waiters poll until this time
         self.contention, self.lock_waiters = Contention(clock), Contention(clock)
         self.lock_streaks = Streaks(lambda: self.clock())
         self.hooks_quiet_until: Dict[str, float] = {}
@@ -216,15 +216,13 @@ class Core(Nodes):
         assert good is not None
         if not good.get(api.HELLO_RESPONSE_EPOCH):
             raise Lost("the node has not joined a cluster yet", False)
-        self.api_versions[node] = good.get(api.HELLO_RESPONSE_API_VERSION, 0)
+        if good.get(api.HELLO_RESPONSE_API_VERSION, 0) < OLDEST_API:
+            raise Lost("the node's release is too old for this library, which needs 0.15.0 or later", False)
+        self.api_versions[node] = good[api.HELLO_RESPONSE_API_VERSION]
         self.entry_limits[node] = good.get(api.HELLO_RESPONSE_ENTRY_BYTES_MAX, 0)
         self.batch_max = good.get(api.HELLO_RESPONSE_BATCH_MAX) or self.batch_max
         self.frame_max = good.get(api.HELLO_RESPONSE_FRAME_BYTES_MAX) or self.frame_max
         self.first = self.first or good.get(api.HELLO_RESPONSE_NODE, b"")
-
-    def may_ignore_touches(self) -> bool:
-        """Whether a member runs a release in which a read cannot extend the TTL (a touch). All nodes of the cluster then ignore touches."""
-        return self.has_node_before(TOUCH_SINCE, self.ring.nodes or self.ring.seeds)
 
     def has_node_before(self, api_version: int, nodes: List[str]) -> bool:
         """Whether any of the nodes has reported an earlier API version. A node that the client has never connected to does not count."""
@@ -286,6 +284,9 @@ class Core(Nodes):
                 if node not in self.known:  # Other addresses that have never responded may be unreachable too, so they are tried last.
                     walk = walk[:turn + 1] + sorted(walk[turn + 1:], key=lambda one: one not in self.known)
             else:
+                if good and request.name == b"get" and codec.is_partial(
+                        good.get(api.GET_RESPONSE_DEGRADED), good.get(api.GET_RESPONSE_ACHIEVED), good.get(api.GET_RESPONSE_VALUES)):
+                    good, bad = None, codec.failure(UNAVAILABLE, PARTIAL_READ, True)
                 if bad:
                     code, sentence, landed, _ = codec.refusal(bad)
                     if code == NOT_FOUND and self.new_tables.get(request.table, 0.0) > now:

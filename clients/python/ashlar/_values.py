@@ -54,7 +54,7 @@ def in_milliseconds(seconds: float) -> float:
 
 
 def ttl_fields(ttl: Optional[Ttl], seconds_field: int, ms_field: int) -> bytes:
-    """Encodes a TTL in seconds, rounded up, and also in milliseconds if it has a fraction. Nodes before 0.13.0 read only the seconds."""
+    """Encodes a TTL in seconds, rounded up, and also in milliseconds if it has a fraction."""
     if ttl is None:
         return b""
     seconds = in_milliseconds(ttl_seconds(ttl))

@@ -14,13 +14,12 @@ from ._contention import Wait
 from ._entry import EXPIRES, WRITTEN, Entry
 from ._nodes import PATIENCE, log
 from ._rules import READ, TAIL, Elsewhere, Lost, Steps, Try
-from .errors import NOT_AUTHORIZED, NOT_FOUND, UNAVAILABLE, UNSUPPORTED, Rejected, Unavailable
+from .errors import NOT_AUTHORIZED, NOT_FOUND, UNAVAILABLE, Rejected, Unavailable
 
 LONG_POLLS = (b"wait_for_write", b"changes")
 WAIT = 10.0  # the length of a long poll in seconds; a node that hangs goes unnoticed for this long
 LOCK_WAIT = 0.5  # the length of a lock waiter's long poll in seconds, short enough to notice a node that hangs within a second
 PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds; the limits of the random pause between polls or retries
-POLLING = 30.0  # seconds for which a client polls after a node has rejected wait_for_write as unsupported
 RING_AGE = 60.0  # seconds between checks for a new ring, because the response to a long poll does not report the epoch
 OVERDUE_MIN, OVERDUE_MAX = 0.05, 1.0  # seconds between reads of a value that has expired by this machine's clock but not by the node's
 # The longest pause of a lock waiter, in seconds, after it has lost the race for the lock once, twice, and more often.
@@ -156,21 +155,12 @@ class Waiter:
 
     def wait(self, seconds: float) -> Steps[bool]:
         """Waits for at most `seconds`, and returns False only if nothing was written since the previous call."""
-        polls, core = self.polls, self.polls.core
-        if core.clock() < core.polls_until:
-            yield min(self.backoff.pause(), seconds)
-            return True
+        polls = self.polls
         wait = min(seconds, WAIT) if self.mark else 0.0
         fields = self.subject + (text(api.WAIT_REQUEST_MARK, self.mark) if self.mark else b"") + i32(api.WAIT_REQUEST_WAIT_MS, math.ceil(wait * 1000))
         request = Try(b"wait_for_write", polls.calls.table, fields, 0)
         request.wait = wait
-        try:
-            good = yield from polls.attempt(request)
-        except Rejected as why:
-            if why.code != UNSUPPORTED:
-                raise
-            core.polls_until = core.clock() + POLLING
-            return True
+        good = yield from polls.attempt(request)
         if good is None:
             yield min(max(self.backoff.pause(), polls.retry_after), seconds)
             return True

@@ -43,12 +43,5 @@ TEST(FollowerShare, ComputesTheSameTokensForKeysAsTheNodes) {
     EXPECT_FALSE(token_of("cup", "custom", ""));
 }
 
-TEST(FollowerShare, InfersTheTokenFunctionOfAnOlderNodeFromItsPartitioner) {
-    EXPECT_EQ(released_token_function("equal_partitions"), "xxh3");
-    EXPECT_EQ(released_token_function("hash_ring"), "xxh3");
-    EXPECT_EQ(released_token_function("ordered"), "key_prefix");
-    EXPECT_EQ(released_token_function("custom"), "");
-}
-
 }  // namespace
 }  // namespace ashlar::cli::follow

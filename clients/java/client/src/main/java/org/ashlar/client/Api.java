@@ -88,7 +88,6 @@ final class Api {
     static final int MULTI_GET_ITEM_ACHIEVED = 5;
     static final int MULTI_GET_ITEM_ERROR_CODE = 6;
     static final int MULTI_GET_ITEM_DETAIL = 7;
-    static final int MULTI_GET_ITEM_RETRY_SAFE = 8;
     static final int MULTI_GET_ITEM_RETRY_AFTER_MS = 9;
     static final int MULTI_GET_ITEM_REASON = 10;
     static final int MULTI_GET_ITEM_DEGRADED = 12;
@@ -102,7 +101,6 @@ final class Api {
     static final int MULTI_PUT_ITEM_ACHIEVED = 4;
     static final int MULTI_PUT_ITEM_ERROR_CODE = 5;
     static final int MULTI_PUT_ITEM_DETAIL = 6;
-    static final int MULTI_PUT_ITEM_RETRY_SAFE = 7;
     static final int MULTI_PUT_ITEM_RETRY_AFTER_MS = 8;
     static final int MULTI_PUT_ITEM_MAY_HAVE_LANDED = 9;
     static final int MULTI_PUT_ITEM_REASON = 10;
@@ -169,7 +167,6 @@ final class Api {
     static final int RING_REQUEST_ADDRESSES = 2;
 
     static final int RING_RESPONSE_EPOCH = 2;
-    static final int RING_RESPONSE_PARTITIONER = 3;
     static final int RING_RESPONSE_MEMBERS = 4;
     static final int RING_RESPONSE_CLAIMS = 5;
     static final int RING_RESPONSE_ADDRESSES = 6;
@@ -206,7 +203,6 @@ final class Api {
 
     static final int STORE_ERROR_ERROR_CODE = 1;
     static final int STORE_ERROR_DETAIL = 2;
-    static final int STORE_ERROR_RETRY_SAFE = 3;
     static final int STORE_ERROR_RETRY_AFTER_MS = 4;
     static final int STORE_ERROR_ACHIEVED = 5;
     static final int STORE_ERROR_MAY_HAVE_LANDED = 6;

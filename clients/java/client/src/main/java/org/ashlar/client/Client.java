@@ -75,10 +75,6 @@ final class Client {
         return tables.retryHazard(write, router.ring());
     }
 
-    boolean mayIgnoreTouches() {
-        return router.ring().anyNode(node -> node.ignoresTouches);
-    }
-
     void close() {
         background.close();
         connections.forEach(Connection::close);

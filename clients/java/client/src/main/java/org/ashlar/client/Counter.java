@@ -35,7 +35,7 @@ public final class Counter {
                 Expiry.NEVER.writeSeconds(out, Api.PUT_REQUEST_TTL_S);
             };
             request.trailer = out -> out.flag(Api.PUT_REQUEST_OPERATION, true);
-            Long sum = table.client.send(deadline, request).sum;
+            Long sum = table.client.send(deadline, request).wholeSum();
             try {
                 return sum != null ? sum : read(deadline);
             } catch (AshlarException e) {

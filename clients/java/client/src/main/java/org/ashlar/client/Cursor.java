@@ -18,8 +18,6 @@ final class Cursor {
     private final Range range;
     private final byte[] prefix;
     private final boolean keysOnly;
-    private boolean mustResumeExactly; // whether the position must follow the last entry that was returned
-    private boolean nodeIgnoresBounds; // Older nodes return all keys that have the prefix.
     private byte[] position = {};
     private long returned;
     private boolean hasMore;
@@ -37,7 +35,6 @@ final class Cursor {
             throw new RejectedException("a page needs a range with a limit");
         }
         Cursor cursor = new Cursor(table, range, false);
-        cursor.mustResumeExactly = true;
         try {
             cursor.position = Base64.getUrlDecoder().decode(after == null ? "" : after);
         } catch (IllegalArgumentException e) {
@@ -59,9 +56,7 @@ final class Cursor {
         Response page = table.client.send(operation.newDeadline(), request());
         List<Response> selected = new ArrayList<>(page.items.size());
         for (Response item : page.items) {
-            if (!range.isWithinBounds(item.key)) {
-                nodeIgnoresBounds = true;
-            } else if (range.limit == 0 || returned < range.limit) {
+            if (range.limit == 0 || returned < range.limit) {
                 selected.add(item);
                 returned++;
             }
@@ -91,7 +86,7 @@ final class Cursor {
     }
 
     private Request request() {
-        int limit = range.limit == 0 || nodeIgnoresBounds && !mustResumeExactly ? 0 : (int) (range.limit - returned);
+        int limit = range.limit == 0 ? 0 : (int) (range.limit - returned);
         Request request = table.request(Method.SCAN, null);
         request.group = ring -> ring.groupOfPrefix(table.name, prefix);
         request.fields = (out, hello) -> {

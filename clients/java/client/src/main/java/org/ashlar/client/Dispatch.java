@@ -151,10 +151,10 @@ final class Dispatch {
             isReusable = false;
             WireReader.Reply<Response> reply = connection.exchange(until, in -> Response.read(request.method, in));
             node.health.recordResponse();
-            response = reply.result();
-            if (response != null) {
-                response.apiVersion = connection.hello.apiVersion();
+            if (request.method == Method.GET && reply.result() != null && reply.result().isPartial()) {
+                reply = new WireReader.Reply<>(null, Response.PARTIAL_READ);
             }
+            response = reply.result();
             if (response != null && client.ringFetcher.isNeeded(response.epoch)) {
                 client.ringFetcher.fetch(deadline, connection, response.epoch);
             }

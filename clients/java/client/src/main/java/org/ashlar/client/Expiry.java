@@ -47,7 +47,7 @@ record Expiry(long ttlMillis, long endMicros) {
         return new Expiry(ttlSeconds() * 1000, 0);
     }
 
-    /** Writes the field {@code ttl_s}. It accompanies the two more exact fields, which older nodes ignore. */
+    /** Writes the field {@code ttl_s}. It accompanies the two more exact fields. */
     void writeSeconds(WireWriter out, int id) {
         if (this != TABLE_DEFAULT) {
             out.i64(id, this == NEVER ? 0 : ttlSeconds());

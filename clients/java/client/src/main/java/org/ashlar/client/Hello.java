@@ -4,6 +4,9 @@ import java.net.ProtocolException;
 
 /** A node's response to the handshake that begins each connection. */
 record Hello(String node, long epoch, int apiVersion, int maxEntryBytes, int maxBatchItems, int maxFrameBytes) {
+    /** The API version of 0.15.0, the oldest release that this library supports. */
+    static final int OLDEST_API_VERSION = 11;
+
     static void writeRequest(WireWriter out) {
         out.text(Api.HELLO_REQUEST_CLIENT, "ashlar-java " + Ashlar.VERSION);
         out.i32(Api.HELLO_REQUEST_API_VERSION, Api.API_VERSION);
@@ -16,7 +19,7 @@ record Hello(String node, long epoch, int apiVersion, int maxEntryBytes, int max
         int apiVersion = 0;
         int maxEntryBytes = 0;
         int maxBatchItems = 0;
-        int maxFrameBytes = 1 << 20; // Nodes before 0.4.0 do not report their limit.
+        int maxFrameBytes = 0;
         for (int id; (id = in.field()) != 0;) {
             switch (id) {
                 case Api.HELLO_RESPONSE_NODE -> node = in.text();

@@ -48,16 +48,7 @@ public final class Increment {
         Request request = table.request(Method.INCREMENT, key);
         request.fields = (out, hello) -> write(out);
         request.trailer = out -> out.flag(Api.INCREMENT_REQUEST_ADDS_TTL, expiry.ttlMillis() > 0);
-        try {
-            return resultOf(table.client.send(deadline, request));
-        } catch (OutcomeUnknownException e) {
-            if (e.code() != ErrorCode.UNSUPPORTED || !e.canSettle()) {
-                throw e;
-            }
-            // The retry has reached a node that is too old for increments, but that node can still settle the first attempt.
-            return e.settleIncrement().orElseThrow(() -> new RejectedException(ErrorCode.UNSUPPORTED,
-                    "the increment was not applied, because a node runs an older release that does not support it", null));
-        }
+        return resultOf(table.client.send(deadline, request));
     }
 
     private void write(WireWriter out) {

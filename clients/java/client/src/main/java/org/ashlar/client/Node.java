@@ -30,7 +30,6 @@ final class Node {
     final String name;
     final Health health;
     volatile boolean hasLeft;
-    volatile boolean ignoresTouches;
     volatile boolean ignoresRetryMarks;
     volatile int maxEntryBytes; // 0 until the first handshake
     private final Client client;
@@ -179,11 +178,12 @@ final class Node {
             WireReader.Reply<Hello> reply = connection.exchange(until, Hello::read);
             if (reply.error() != null) {
                 throw AttemptFailure.handshakeRefused(reply.error());
+            } else if (reply.result().apiVersion() < Hello.OLDEST_API_VERSION) {
+                throw new AttemptFailure(AttemptFailure.Kind.BROKEN, "the node's release is too old for this library, which needs 0.15.0 or later");
             } else if (reply.result().epoch() == 0) {
                 throw new AttemptFailure(AttemptFailure.Kind.BROKEN, "the node has not joined a cluster yet");
             }
             connection.hello = reply.result();
-            ignoresTouches = connection.hello.apiVersion() < Touch.SINCE_API_VERSION;
             ignoresRetryMarks = connection.hello.apiVersion() < TableKinds.CHECKS_RETRIES_SINCE;
             maxEntryBytes = connection.hello.maxEntryBytes();
             health.recordHandshake();

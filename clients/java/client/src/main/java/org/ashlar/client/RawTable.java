@@ -118,7 +118,7 @@ final class RawTable {
         }
     }
 
-    /** The client must check this, because an older node accepts a conditional write in any table, where two could both succeed. */
+    /** Rejects the call unless the table is serial. In any other table, two concurrent clients could both succeed. */
     void requireSerial(Deadline deadline, String call, byte[] key) {
         if (!isSerial() && !readContext(deadline, key).isSerial) {
             throw new RejectedException(ErrorCode.UNSUPPORTED, call + " requires a serial table, and " + name

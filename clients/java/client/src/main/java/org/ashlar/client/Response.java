@@ -11,18 +11,20 @@ final class Response {
     static final byte[] EMPTY = {};
 
     /** The field IDs of a struct that can describe an error, with 0 for a field that it lacks. */
-    private record ItemLayout(int status, int values, int context, int code, int detail, int retrySafe, int retryAfter, int landed, int achieved,
+    private record ItemLayout(int status, int values, int context, int code, int detail, int retryAfter, int landed, int achieved,
             int reason, int degraded) {}
 
     private static final ItemLayout GET_ITEM = new ItemLayout(Api.MULTI_GET_ITEM_STATUS, Api.MULTI_GET_ITEM_VALUES,
-            Api.MULTI_GET_ITEM_CONTEXT, Api.MULTI_GET_ITEM_ERROR_CODE, Api.MULTI_GET_ITEM_DETAIL, Api.MULTI_GET_ITEM_RETRY_SAFE,
+            Api.MULTI_GET_ITEM_CONTEXT, Api.MULTI_GET_ITEM_ERROR_CODE, Api.MULTI_GET_ITEM_DETAIL,
             Api.MULTI_GET_ITEM_RETRY_AFTER_MS, 0, Api.MULTI_GET_ITEM_ACHIEVED, Api.MULTI_GET_ITEM_REASON, Api.MULTI_GET_ITEM_DEGRADED);
     private static final ItemLayout PUT_ITEM = new ItemLayout(Api.MULTI_PUT_ITEM_STATUS, 0, 0, Api.MULTI_PUT_ITEM_ERROR_CODE,
-            Api.MULTI_PUT_ITEM_DETAIL, Api.MULTI_PUT_ITEM_RETRY_SAFE, Api.MULTI_PUT_ITEM_RETRY_AFTER_MS,
+            Api.MULTI_PUT_ITEM_DETAIL, Api.MULTI_PUT_ITEM_RETRY_AFTER_MS,
             Api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, Api.MULTI_PUT_ITEM_ACHIEVED, Api.MULTI_PUT_ITEM_REASON, 0);
     private static final ItemLayout STORE_ERROR = new ItemLayout(0, 0, 0, Api.STORE_ERROR_ERROR_CODE, Api.STORE_ERROR_DETAIL,
-            Api.STORE_ERROR_RETRY_SAFE, Api.STORE_ERROR_RETRY_AFTER_MS, Api.STORE_ERROR_MAY_HAVE_LANDED, Api.STORE_ERROR_ACHIEVED,
+            Api.STORE_ERROR_RETRY_AFTER_MS, Api.STORE_ERROR_MAY_HAVE_LANDED, Api.STORE_ERROR_ACHIEVED,
             Api.STORE_ERROR_REASON, 0);
+    static final NodeError PARTIAL_READ = new NodeError(ErrorCode.UNAVAILABLE, "",
+            "no replica of the key is reachable, and only a replica can return a CRDT or report that a key does not exist", 0, false, null);
 
     byte[] key = EMPTY;
     List<Version> versions = List.of();
@@ -32,7 +34,6 @@ final class Response {
     boolean flag; // "stored" for put_if and settle, and "found" for remove
     boolean isLastWriteWins;
     boolean isSerial;
-    int apiVersion; // that of the node that has responded
     long writtenMicros; // the time of a put_if in a serial table
     int outcome; // the outcome of an increment
     Long sum; // the new value of a CRDT counter or an increment, if the node reports it
@@ -42,6 +43,7 @@ final class Response {
     NodeError error; // the error of a failed item of a batch
     private Boolean degraded; // Nodes before API version 13 do not report it.
     private boolean hasTooFewOwners;
+    private boolean hasNoOwners;
 
     static Response read(Method method, WireReader in) throws ProtocolException {
         Response response = new Response();
@@ -68,6 +70,19 @@ final class Response {
 
     boolean isDegraded() {
         return degraded != null ? degraded : hasTooFewOwners;
+    }
+
+    /**
+     * Whether a node before 1.0.0, which sends no flag for degraded reads, has returned a CRDT or a missing key from fallback nodes alone.
+     * Later nodes fail such a read as unavailable, and so does the library.
+     */
+    boolean isPartial() {
+        return degraded == null && hasNoOwners && versions.stream().allMatch(one -> !one.kind().isEmpty() && !one.kind().equals("plain"));
+    }
+
+    /** Returns a CRDT counter's new value, or null. A node before 1.0.0 also reports the part of a counter that a fallback node holds. */
+    Long wholeSum() {
+        return hasNoOwners ? null : sum;
     }
 
     /** Whether a read has found no value, but is no evidence that there is none. */
@@ -177,9 +192,8 @@ final class Response {
         ErrorCode code = ErrorCode.NONE;
         String reason = "";
         String detail = "";
-        boolean isRetrySafe = false;
         long retryAfter = 0;
-        Boolean mayBeApplied = null; // Nodes before 0.3.0 do not report it.
+        boolean mayBeApplied = false;
         for (int id; (id = in.field()) != 0;) {
             if (id == layout.status) {
                 hasFailed = in.i32() != Api.STATUS_OK;
@@ -197,8 +211,6 @@ final class Response {
                 reason = in.text();
             } else if (id == layout.detail) {
                 detail = in.text();
-            } else if (id == layout.retrySafe) {
-                isRetrySafe = in.flag();
             } else if (id == layout.retryAfter) {
                 retryAfter = Math.max(0, in.i32()) * Time.MILLISECOND;
             } else if (id == layout.landed) {
@@ -208,9 +220,10 @@ final class Response {
             }
         }
         if (hasFailed) {
-            boolean landed = mayBeApplied == null ? !isRetrySafe : mayBeApplied;
-            reason = reason.isEmpty() ? NodeError.reasonOfOlderNode(code, detail, landed) : reason;
-            item.error = new NodeError(code, reason, detail, retryAfter, landed, item.timing);
+            reason = reason.isEmpty() ? NodeError.reasonOfOlderNode(code, detail, mayBeApplied) : reason;
+            item.error = new NodeError(code, reason, detail, retryAfter, mayBeApplied, item.timing);
+        } else if (layout == GET_ITEM && item.isPartial()) {
+            item.error = PARTIAL_READ;
         }
         return item;
     }
@@ -236,6 +249,7 @@ final class Response {
             }
         }
         hasTooFewOwners = owners < needed;
+        hasNoOwners = owners == 0;
         if (serverMicros >= 0) {
             timing = new Timing(Duration.of(serverMicros, ChronoUnit.MICROS), cause, node, Duration.of(waitMicros, ChronoUnit.MICROS));
         }

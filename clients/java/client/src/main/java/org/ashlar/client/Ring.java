@@ -37,7 +37,7 @@ final class Ring {
     Ring(RingResponse source, String datacentre, Function<String, Node> nodeOf, List<Node> seeds) {
         this.source = source;
         this.datacentre = datacentre;
-        tokenFunction = source.tokenFunction();
+        tokenFunction = source.tokenFunction;
         List<Owner> byIndex = new ArrayList<>();
         Map<String, Node> byName = new LinkedHashMap<>();
         for (RingResponse.Member member : source.members) {

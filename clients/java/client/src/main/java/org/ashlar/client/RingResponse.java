@@ -18,8 +18,7 @@ final class RingResponse {
     List<Member> members = List.of();
     List<Claim> claims = List.of();
     List<TableInfo> tables = List.of();
-    private String partitioner = "";
-    private String tokenFunction;
+    String tokenFunction = "";
 
     static RingResponse read(WireReader in) throws ProtocolException {
         RingResponse ring = new RingResponse();
@@ -27,7 +26,6 @@ final class RingResponse {
             switch (id) {
                 case Api.RING_RESPONSE_EPOCH -> ring.epoch = in.i64();
                 case Api.RING_RESPONSE_ADDRESSES -> ring.addressesVersion = in.i64();
-                case Api.RING_RESPONSE_PARTITIONER -> ring.partitioner = in.text();
                 case Api.RING_RESPONSE_TOKEN_FUNCTION -> ring.tokenFunction = in.text();
                 case Api.RING_RESPONSE_MEMBERS -> ring.members = in.structs(RingResponse::readMember);
                 case Api.RING_RESPONSE_CLAIMS -> ring.claims = in.structs(RingResponse::readClaim);
@@ -36,15 +34,6 @@ final class RingResponse {
             }
         }
         return ring;
-    }
-
-    /** Nodes before 0.14.0 do not report the token function, so it is derived from the names of the bundled partitioners. */
-    String tokenFunction() {
-        return tokenFunction != null ? tokenFunction : switch (partitioner) {
-            case "equal_partitions", "hash_ring" -> "xxh3";
-            case "ordered" -> "key_prefix";
-            default -> "";
-        };
     }
 
     private static Member readMember(WireReader in) throws ProtocolException {

@@ -9,8 +9,6 @@ import java.util.concurrent.ConcurrentHashMap;
 final class TableKinds {
     /** How long writes skip the read of the causal context after that read was denied. */
     private static final long UNREADABLE_TIME = 60 * Time.SECOND;
-    /** The first API version in which a read reveals a last_write_wins table. */
-    private static final int REPORTS_LAST_WRITE_WINS_SINCE = 6;
 
     /** The first API version in which a node never lets a marked retry replace a newer write. */
     static final int CHECKS_RETRIES_SINCE = 12;
@@ -42,8 +40,7 @@ final class TableKinds {
             }
         }
         Boolean known = lastWriteWins.get(table);
-        boolean isReported = read.isLastWriteWins || read.apiVersion >= REPORTS_LAST_WRITE_WINS_SINCE;
-        if (known == null || isReported && known != read.isLastWriteWins) { // The table may have been dropped and created again.
+        if (known == null || known != read.isLastWriteWins) { // The table may have been dropped and created again.
             lastWriteWins.put(table, read.isLastWriteWins);
         }
     }
