@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <list>
-#include <map>
 #include <set>
 
 #include "availability_rule.h"
@@ -10,7 +9,6 @@
 #include "kit/text.h"
 #include "machine.h"
 #include "request/versions/client_context.h"
-#include "tables/epoch_fence.h"
 
 namespace ashlar::sim {
 namespace {
@@ -68,9 +66,6 @@ public:
             const auto code = static_cast<Code>(fault->code);
             const bool abstains = code == Code::unavailable && wire::get_if<serial::SerialVote>(message) != nullptr;
             if (code == Code::overloaded || abstains) overloaded_at_[from.place()] = world_.agenda.now();
-            const Machine* other = tables::EpochFence::held(*fault) ? machine_of(to) : nullptr;
-            if (other != nullptr && other->up() && other->agreed().epoch() != from.agreed().epoch())
-                asked_to_wait_at_[&from] = world_.agenda.now();
         }
         const auto* offer = std::get_if<wire::ForwardRequest>(&message);
         const auto* start = std::get_if<wire::ForwardStart>(&message);
@@ -357,10 +352,6 @@ private:
             return &counts_.short_deadline;
         if (!holds(has_needed_replicas, request, item, at_end, request.asked) || doubts_context(*request.asked, item))
             return &counts_.needs_replicas;
-        // A node that gossip does not reach may still respond on its peer link, and ask for time to catch up.
-        for (const auto& [machine, when] : asked_to_wait_at_)
-            if (request.began <= when && !is_reachable(*request.asked, machine, request.began))
-                return &counts_.coordinator_cut_off;
         // Only a replica can lead, so a majority is of no use if its members cannot reach each other.
         const auto is_leader_at_hand = [&](const Placed::Node& node) {
             return node.facts.is_complete && can_lead(node.machine);
@@ -401,8 +392,6 @@ private:
     ObservedWorld world_;
     AvailabilityCounts& counts_;
     std::vector<Instant> overloaded_at_;  ///< When each machine last said that it is overloaded or cannot vote.
-    /// When each machine last rejected a message because the sender had another epoch.
-    std::map<const Machine*, Instant> asked_to_wait_at_;
     std::list<Request> open_;
 };
 
