@@ -119,6 +119,22 @@ TEST(Retries, ARetriedRemoveIsAppliedAgainIfTheNodeHasLostTheFirstAttempt) {
     EXPECT_EQ(cluster.get(2, "key", all).value(), "(none)");
 }
 
+TEST(Retries, ALostRemoveIsNotAppliedAgainUnderLastWriteWins) {
+    TestCluster cluster(ClusterOptions{3, 3, "last_write_wins"});
+    cluster.put(1, "key", "value", all);
+    const Bytes context = cluster.get(1, "key").item.context;
+    const port::Request removal =
+        made_and_lost(cluster, named(TestNode::order_of(port::Call::remove, "key", {}, context)));
+    cluster.isolate(1);
+    cluster.hold_back("push_hint");
+    cluster.hold_back_comparisons();
+    ASSERT_TRUE(cluster.put(2, "key", "later").ok());
+    cluster.isolate(1, false);
+    cluster.run(milliseconds(100));
+    EXPECT_FALSE(cluster.call(1, removal).ok());
+    EXPECT_EQ(cluster.get(2, "key", all).value(), "later");
+}
+
 TEST(Retries, AreRecognisedByAllReplicasEvenAfterTheValueWasReplacedOrRemoved) {
     for (const char* resolver : {"dotted_version_vector", "last_write_wins"}) {
         for (const bool removed : {false, true}) {

@@ -205,8 +205,7 @@ bool PlanPhase::finish_resend(const port::Turn& turn, Operation& op, const table
         next_.writes.begin(turn, op, entry, op.planning.seen_at);
         return true;
     }
-    // A remove with a context can safely be applied again, because it deletes only the same versions.
-    if (op.is_remove() && !op.replaces_found() && op.retry.attempt != Attempt::finishing) return false;
+    if (table != nullptr && is_idempotent(table->rules, op) && op.retry.attempt != Attempt::finishing) return false;
     op.outcome.may_be_applied = true;
     lifecycle_.refuse(turn, op.id,
                       fail(Code::unavailable,

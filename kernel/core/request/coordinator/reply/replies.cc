@@ -5,6 +5,7 @@
 #include "kit/text.h"
 #include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
+#include "request/coordinator/rules/judge_retry.h"
 #include "request/mirror/mirror_rules.h"
 #include "request/versions/client_context.h"
 
@@ -16,12 +17,11 @@ constexpr std::size_t batch_pages = 4;
 
 }  // namespace
 
-/// Whether the client can retry without harm. If the write may have been applied, only a remove with a context is safe,
-/// and not under last-write-wins. A repeated put would add a sibling or replace a later write.
+/// Whether the client can send the write again without harm, even without a request ID.
 bool Replies::retry_safe(const Operation& op) const {
     if (!op.outcome.may_be_applied) return true;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    return op.is_remove() && !op.replaces_found() && table != nullptr && !table->rules.is_last_write_wins;
+    return table != nullptr && is_idempotent(table->rules, op);
 }
 
 /// Extends the error with the number of replicas that responded, and with whether the write may have been applied.

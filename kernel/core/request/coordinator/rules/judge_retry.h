@@ -47,6 +47,12 @@ struct RetryFacts {
 /// it has more evidence. After a quorum read, the verdict is never `needs_lookup` or `needs_read`.
 RetryVerdict judge_retry(const RetryFacts& facts);
 
+/// Whether applying the write a second time changes nothing. That holds only for a remove with a context, which deletes
+/// the same versions again. Under last-write-wins it would get a new timestamp, and delete later writes too.
+inline bool is_idempotent(const tables::WriteRules& rules, const KeyRequest& write) {
+    return write.is_remove() && !write.replaces_found() && !rules.is_last_write_wins;
+}
+
 /// Returns the error for a write whose verdict is `reused` or `unknown`.
 port::Rejection rejection_of_retry(const KeyRequest& write, WallTime now);
 
