@@ -286,6 +286,27 @@ TEST(Forwarding, AWriteIsAppliedOnceIfTheFirstForwardIsDelayedAndASecondIsSent) 
     EXPECT_EQ(versions(cluster, "key"), 1u) << "what replaced the one would meet the other";
 }
 
+TEST(Forwarding, AStartedWriteIsNotRoutedAgainBecauseAnotherCandidateReportedANewEpoch) {
+    TestCluster cluster(ClusterOptions{5, 3, "crdt"});
+    cluster.hold_back("forward_request");
+    const port::Ticket ticket = cluster.at(5).send(TestNode::put_request("key", increment));
+    cluster.run(milliseconds(600));
+    int offers = 0;
+    cluster.change([&offers](std::uint32_t, wire::Message& message) {
+        if (auto* offer = std::get_if<wire::ForwardRequest>(&message); offer != nullptr && ++offers == 1)
+            ++offer->epoch.value;
+    });
+    cluster.let_go();
+    cluster.hold_back("write_response");
+    cluster.run(milliseconds(100));
+    cluster.let_go();
+    cluster.run(milliseconds(200));
+    const auto answer = cluster.at(5).take(ticket);
+    ASSERT_TRUE(answer && answer->ok());
+    EXPECT_EQ(offers, 2);
+    EXPECT_EQ(cluster.get(3, "key", all).value(), "1");
+}
+
 TEST(Forwarding, AReplicaWithAFullDiskLetsAnotherOneCoordinate) {
     for (const port::Request& request : {TestNode::put_request("key", "value"), overwriting("value")}) {
         TestCluster cluster(3);

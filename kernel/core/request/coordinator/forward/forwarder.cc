@@ -186,6 +186,7 @@ void Forwarder::choose(const port::Turn& turn, Operation& op, NodeId node) {
     coordinator_of(op) = node;
     op.outcome.may_be_applied = true;
     op.candidates.clear();
+    op.epoch_wait.until = port::never;  // Another candidate's epoch is no longer a reason to start over.
     for (ReplicaRequest& ask : op.asks)
         if (ask.target.node != node) ask.state = ReplicaRequest::State::no;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
