@@ -93,10 +93,8 @@ void PlanPhase::plan(const port::Turn& turn, Operation& op, const FoundEntry* at
     op.enter(Stage::looking_up);
     note_lookup(turn, op, *table);
     op.planning.is_for_rules = plan.action != build_on_entry;
-    if (at_hand != nullptr) {
-        unseen_puts_ = 0;
-        return plan_with_entry(turn, op, *table, *at_hand);
-    }
+    if (unseen_puts_ >= unseen_puts_most && !op.is_remove() && !op.has_context()) unseen_puts_ = 0;
+    if (at_hand != nullptr) return plan_with_entry(turn, op, *table, *at_hand);
     if (read_entry(turn, op, plan.action != look_up_if_cached)) return;
     ++unseen_puts_;
     op.planning.seen_at = op.planning.complete_through = 0;
@@ -122,7 +120,6 @@ void PlanPhase::note_lookup(const port::Turn& turn, Operation& op, const tables:
 
 /// Returns false, and does nothing, if the entry is not in memory and the lookup may not wait for the disk.
 bool PlanPhase::read_entry(const port::Turn& turn, Operation& op, bool may_wait) {
-    if (may_wait) unseen_puts_ = 0;
     LocalRead read{op.id, EntryKey{op.token, op.table, op.key}, may_wait, true, op.deadline};
     read.is_lookup = true;
     const auto answer = replica_.read(turn, read);

@@ -60,7 +60,7 @@ private:
     Meter::Counter& siblings_warned_;
     VersionMaker versions_;
     ManySiblings crowded_;
-    std::uint32_t unseen_puts_ = 0;  ///< The number of puts since a put last looked up its stored entry.
+    std::uint32_t unseen_puts_ = 0;  ///< The puts that have skipped their lookup since one was last forced to make it.
     Reading reading_;
 };
 

@@ -251,7 +251,8 @@ void QuorumRead::repair_replicas(const port::Turn& turn, Operation& op, View ent
         if (!holds || !ask.target.owner() || !is_behind(ask.hash, op.reading.gathered_hash, shows_value)) continue;
         repairs_.add();
         if (ask.target.node == context_.catalogue.self()) {
-            (void)replica_.write(turn, LocalWrite{op.id, key, entry, Sync::interval, {}});
+            // The repair has no operation, or its sync could be taken for that of the write that follows the read.
+            (void)replica_.write(turn, LocalWrite{base::SlotId{}, key, entry, Sync::interval, {}});
             continue;
         }
         wire::WriteRequest repair{wire::Ref{0}, op.term, key, entry, Sync::interval, {}, seconds(5)};
