@@ -56,7 +56,7 @@ constexpr WriteRow write_rows[] = {
      [](WriteSituation& s) { s.rules.accepts_blind_puts = false, s.write.overwrite = true; }, Action::look_up_if_cached,
      Action::create_version},
     {"a CRDT operation is not blind",
-     [](WriteSituation& s) { s.rules.accepts_blind_puts = false, s.write.is_operation = true; },
+     [](WriteSituation& s) { s.rules.accepts_blind_puts = false, s.write.is_crdt_operation = true; },
      Action::look_up_if_cached, Action::create_version},
     {"a remove finds out whether there was a value",
      [](WriteSituation& s) { s.give_context(), s.write.call = Call::remove; }, Action::look_up, Action::create_version},

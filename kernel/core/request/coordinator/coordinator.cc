@@ -206,12 +206,12 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
     op.reads_first() ? reads_.begin(turn, op) : plans_.begin(turn, op);
 }
 
-void Coordinator::read_finished(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own) {
+void Coordinator::read_finished(const port::Turn& turn, Operation& op, const FoundEntry& found) {
     if (found.reading != nullptr) plans_.observe_stamps(turn, op, context_.catalogue.at(op.table), *found.reading);
-    if (Touch::is_wanted(op) && touch_.begin(turn, op, found, is_own)) return;
+    if (Touch::is_wanted(op) && touch_.begin(turn, op, found)) return;
     reads_.repair_replicas(turn, op, found);
     if (op.is_context_doubted) return confirm_context(turn, op, found);
-    if (op.writes()) return plans_.continue_after_read(turn, op, found, is_own);
+    if (op.writes()) return plans_.continue_after_read(turn, op, found);
     replies_.send_found(turn, op, found.reading);
     answered(turn, op.id);
 }

@@ -94,7 +94,7 @@ private:
     void begin_batch(const port::Turn& turn, tables::ServedTable& table, const port::Request& request);
     void begin_internal_read(const port::Turn& turn, const InternalRead& read, port::Request& request);
     void proceed(const port::Turn& turn, base::SlotId id) override;
-    void read_finished(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own) override;
+    void read_finished(const port::Turn& turn, Operation& op, const FoundEntry& found) override;
     void confirm_context(const port::Turn& turn, Operation& op, const FoundEntry& found);
     void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) override;
     void refuse(const port::Turn& turn, base::SlotId id, const port::Rejection& why) override;

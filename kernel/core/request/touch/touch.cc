@@ -27,11 +27,11 @@ Touch::Touch(const CoordinatorContext& context, Operations& ops, RequestLifecycl
       missed_(meter.metric("ashlar_touches_missed_total",
                            "Gets that failed to extend a TTL because of too few replicas or a read-only table.")) {}
 
-bool Touch::begin(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own) {
+bool Touch::begin(const port::Turn& turn, Operation& op, const FoundEntry& found) {
     if (found.reading == nullptr) return false;
     if (!op.read_options.writes_back) {
         if (!prepare_touch(turn, op, found)) return false;
-    } else if (is_own || !QuorumRead::is_any_behind(op, found.has_value())) {
+    } else if (found.is_own || !QuorumRead::is_any_behind(op, found.has_value())) {
         return false;
     } else if (auto ready = prepare_write_back(op, found.bytes); !ready) {
         lifecycle_.refuse(turn, op.id, ready.error());

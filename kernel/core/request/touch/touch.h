@@ -22,7 +22,7 @@ public:
     static bool is_wanted(const Operation& op) { return op.touch.us != 0 || op.read_options.writes_back; }
     /// Begins to write what such a read has found. Returns false if nothing is to be written, and otherwise may have
     /// ended the operation.
-    bool begin(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own);
+    bool begin(const port::Turn& turn, Operation& op, const FoundEntry& found);
 
 private:
     bool prepare_touch(const port::Turn& turn, Operation& op, const FoundEntry& found);

@@ -179,7 +179,7 @@ port::Objection admit_write(const CoordinatorContext& gate, const port::Turn& tu
     op.request = request.request;
     op.value.assign(item.value);
     op.overwrite = item.overwrite;
-    op.is_operation = !op.is_remove() && table.resolver.is_operation(item.value);
+    op.is_crdt_operation = !op.is_remove() && table.resolver.is_operation(item.value);
     if (item.lacks_value && !op.is_remove())
         return fail(Code::invalid_request,
                     "the request has no value: set the field `value`, using zero bytes for an empty value (some "
@@ -202,7 +202,7 @@ port::Objection admit_write(const CoordinatorContext& gate, const port::Turn& tu
     if (!given->causal.empty()) op.context = ContextSource::client;
 
     op.retry = RetryState::of(attempt_of(request, turn.now.wall));
-    if (op.is_operation && op.retry.attempt == Attempt::repeated)
+    if (op.is_crdt_operation && op.retry.attempt == Attempt::repeated)
         op.retry.seen_by_receiver = gate.requests.may_have_handled(name_of(op), creation_of_request(op, turn.now));
     if (table.is_serial()) {
         op.serial = {request.repeated, request.increment, request.copied_until};

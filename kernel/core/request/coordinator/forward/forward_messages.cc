@@ -32,6 +32,7 @@ wire::ForwardRequest to_message(const Operation& op) {
     ask.value = op.value;
     ask.seen = op.seen;
     ask.stamp = op.stamp;
+    // An overwrite that has already read the key travels with that context, and replaces just what it has found.
     ask.has_context = op.has_context();
     ask.overwrite = op.overwrite;
     ask.strict = op.strict;
@@ -78,8 +79,6 @@ wire::ForwardResponse to_message(const port::Reply& reply) {
     wire::ForwardResponse answer;
     answer.found = reply.found;
     answer.stored = reply.stored;
-    for (const port::ReplyVersion& version : reply.item.values)
-        answer.values.push_back(wire::OrderValue{version.value, version.wall, version.expires, version.dot});
     answer.context = reply.item.context;
     fill(answer, reply.item.achieved);
     return answer;
@@ -94,12 +93,8 @@ wire::ForwardResponse to_message(const port::Failure& failure) {
     return answer;
 }
 
-port::Reply reply_of(const wire::ForwardResponse& answer, std::vector<port::ReplyVersion>& values) {
-    values.clear();
-    for (const wire::OrderValue& value : answer.values)
-        values.push_back(port::ReplyVersion{value.value, value.wall, value.expires, value.dot});
+port::Reply reply_of(const wire::ForwardResponse& answer) {
     port::Reply reply;
-    reply.item.values = values;
     reply.item.context = answer.context;
     reply.found = answer.found;
     reply.stored = answer.stored;

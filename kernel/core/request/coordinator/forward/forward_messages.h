@@ -1,8 +1,6 @@
 // Converts a write and its result to and from the messages with which one node forwards the write to another.
 #pragma once
 
-#include <vector>
-
 #include "port/request.h"
 #include "request/coordinator/operation/operation.h"
 #include "wire/message.h"
@@ -16,8 +14,8 @@ void from_message(const wire::ForwardRequest& ask, Operation& op);
 
 wire::ForwardResponse to_message(const port::Reply& reply);
 wire::ForwardResponse to_message(const port::Failure& failure);
-/// Converts a response into a reply, which has views into `answer` and into the overwritten buffer `values`.
-port::Reply reply_of(const wire::ForwardResponse& answer, std::vector<port::ReplyVersion>& values);
+/// Converts a response into a reply, which has views into `answer`.
+port::Reply reply_of(const wire::ForwardResponse& answer);
 port::Achieved achieved_of(const wire::ForwardResponse& answer);
 
 /// Returns the response's error without the suffix `may_still_land`, which this node's reply appends again.

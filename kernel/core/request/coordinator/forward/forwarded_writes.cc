@@ -12,17 +12,8 @@ namespace {
 /// The longest timeout that this node accepts for a forwarded write.
 constexpr Duration left_most = seconds(3600);
 
-bool single_key(std::uint8_t call) {
-    switch (static_cast<port::Call>(call)) {
-        case port::Call::get:
-        case port::Call::exists:
-        case port::Call::put:
-        case port::Call::remove:
-        case port::Call::put_if:
-            return true;
-        default:
-            return false;
-    }
+bool may_be_forwarded(port::Call call) {
+    return call == port::Call::put || call == port::Call::remove || call == port::Call::put_if;
 }
 
 wire::ForwardResponse declined(wire::Ref ref, const Error& error) {
@@ -46,7 +37,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
         return (void)ops_.send(turn, from, declined(ask.ref, why->error));
     }
     op.is_context_doubted = admitted->doubted;
-    op.is_operation = admitted->is_operation;
+    op.is_crdt_operation = admitted->is_crdt_operation;
     op.read_needs = std::move(admitted->read);
     op.write_needs = std::move(admitted->write);
     op.began = turn.now.steady;
@@ -102,8 +93,9 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
     tables::ServedTable* const table = *admitted;
     if (!ops_.has_room(ask.key.table, 1)) return ops_.no_room(*table->table, 1);
     if (table->is_serial()) return fail(Code::invalid_request, "only the leader can write a key in a serial table");
-    if (!single_key(ask.call) || ask.key.key.empty())
-        return fail(Code::invalid_request, "only single-key requests can be forwarded");
+    const auto call = static_cast<port::Call>(ask.call);
+    if (!may_be_forwarded(call) || ask.key.key.empty())
+        return fail(Code::invalid_request, "only the write of one key can be forwarded");
     if (ask.again && !ask.request.given())
         return fail(Code::invalid_request, "only a write with a request ID can be finished");
     auto doubted = doubts_counters(context_, ask.seen);
@@ -112,8 +104,7 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
     Admitted out;
     // A node that only finishes a write creates no version, so it does not rely on the context.
     out.doubted = *doubted && !ask.again;
-    const auto call = static_cast<port::Call>(ask.call);
-    out.is_operation = writes(call) && call != port::Call::remove && table->resolver.is_operation(ask.value);
+    out.is_crdt_operation = call != port::Call::remove && table->resolver.is_operation(ask.value);
     auto write = table->placement->write_needs(ask.write, ask.key.token);
     if (!write) return write.error();
     auto read = table->placement->needs(ask.read, ask.key.token);

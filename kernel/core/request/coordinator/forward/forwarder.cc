@@ -37,6 +37,16 @@ bool is_local(const Consistency& consistency) {
     return consistency.level == Level::local_one || consistency.level == Level::local_quorum;
 }
 
+/// Returns the replicas that could coordinate the write in place of this node, best first.
+std::vector<tables::Target> other_replicas(const CoordinatorContext& context, const Operation& op,
+                                           const tables::ServedTable& table) {
+    const Walk& walk = table.placement->walk(op.token);
+    const NodeId self = context.catalogue.self();
+    std::vector<tables::Target> out = coordinators(walk, self, context.health, is_local(op.write_level));
+    std::erase_if(out, [&](const auto& target) { return target.node == self || !tables::is_owner(walk, target.node); });
+    return out;
+}
+
 /// Returns the end of an error message that says why a fallback node must not coordinate this write, or an empty
 /// string if it may.
 View why_only_replicas_coordinate(const Operation& op, const tables::ServedTable& table) {
@@ -92,23 +102,19 @@ bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::Ser
     return true;
 }
 
-bool Forwarder::forward_unkept(const port::Turn& turn, Operation& op, Code why) {
+bool Forwarder::forward_after_own_failure(const port::Turn& turn, Operation& op, Code why) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (came_from_peer(op) || op.outcome.may_be_applied || table == nullptr || !may_be_done_elsewhere(why))
         return false;
     // A replica that has not received the first attempt of a CRDT operation would apply it a second time.
-    if (op.retry.seen_by_replica && op.is_operation) {
+    if (op.retry.seen_by_replica && op.is_crdt_operation) {
         // The client is told of the first attempt. This one has sent nothing, so it needs neither responses nor hints.
         op.outcome.may_be_applied = true;
         op.asks.clear();
         op.entry.clear();
         return false;
     }
-    const Walk& walk = table->placement->walk(op.token);
-    op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
-    std::erase_if(op.candidates, [&](const tables::Target& target) {
-        return target.node == context_.catalogue.self() || !tables::is_owner(walk, target.node);
-    });
+    op.candidates = other_replicas(context_, op, *table);
     if (op.candidates.empty()) return false;
     ops_.release_key(op);
     if (!begin(turn, op, *table)) return false;
@@ -119,7 +125,7 @@ bool Forwarder::forward_unkept(const port::Turn& turn, Operation& op, Code why) 
 bool Forwarder::begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
     op.enter(Stage::forwarded);
     if (!op.forwarding.given()) op.forwarding = states_.take();
-    draw_request_id(op);
+    generate_request_id(op);
     if (table.rules.is_last_write_wins) op.stamp = context_.stamps.next(turn.now.wall, op.stamp);
     begin_round(context_, op, op.write_needs, table, table.placement->walk(op.token), TokenRange{op.token, op.token});
     return ask_next(turn, op);
@@ -127,9 +133,9 @@ bool Forwarder::begin(const port::Turn& turn, Operation& op, const tables::Serve
 
 /// Generates a request ID for a write without one, so that another replica can find the write if its coordinator dies.
 /// The random `run_id_` makes the ID unique. CRDT operations get none, since the value would store every ID.
-void Forwarder::draw_request_id(Operation& op) {
-    if (op.request.given() || op.is_operation) return;
-    const std::uint64_t number = ++ids_drawn_;
+void Forwarder::generate_request_id(Operation& op) {
+    if (op.request.given() || op.is_crdt_operation) return;
+    const std::uint64_t number = ++ids_generated_;
     for (std::size_t i = 0; i < 8; ++i) op.request.bytes[i] = static_cast<std::uint8_t>(run_id_ >> (8 * i));
     for (std::size_t i = 0; i < 5; ++i) op.request.bytes[8 + i] = static_cast<std::uint8_t>(number >> (8 * i));
     std::ranges::copy(drawn_mark, op.request.bytes.end() - drawn_mark.size());
@@ -192,12 +198,9 @@ void Forwarder::choose(const port::Turn& turn, Operation& op, NodeId node) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr || !op.request.given()) return;
     // Only the coordinator of a CRDT operation remembers its ID, and a retry may get another coordinator.
-    if (op.is_operation) context_.requests.forwarded.add(name_of(op), {}, turn.now.steady);
-    const Walk& walk = table->placement->walk(op.token);
-    op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
-    std::erase_if(op.candidates, [&](const tables::Target& target) {
-        return target.node == node || target.node == context_.catalogue.self() || !tables::is_owner(walk, target.node);
-    });
+    if (op.is_crdt_operation) context_.requests.forwarded.add(name_of(op), {}, turn.now.steady);
+    op.candidates = other_replicas(context_, op, *table);
+    std::erase_if(op.candidates, [node](const tables::Target& target) { return target.node == node; });
 }
 
 /// Undoes choose() after the chosen node has definitely not applied the write, so that another node can be chosen.
@@ -281,7 +284,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
     }
     op->quorum.report(achieved_of(answer));
     if (!answer.fault.none()) return lifecycle_.refuse(turn, id, rejection_of(answer));
-    port::Reply reply = reply_of(answer, values_);
+    port::Reply reply = reply_of(answer);
     lifecycle_.deliver(turn, id, reply);
 }
 

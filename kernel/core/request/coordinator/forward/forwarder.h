@@ -36,7 +36,7 @@ public:
     bool forward(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     /// Forwards a write that this node could not store, usually because its disk is full. Returns false if the write
     /// may already have been applied, or if no other replica can take it.
-    bool forward_unkept(const port::Turn& turn, Operation& op, Code why);
+    bool forward_after_own_failure(const port::Turn& turn, Operation& op, Code why);
     /// Offers the write to the next candidate as well, because the node that was asked has not responded.
     void pass_by(const port::Turn& turn, Operation& op);
     /// Handles the loss of the connection to a node whose response is pending.
@@ -60,13 +60,13 @@ private:
         std::shared_ptr<const ring::Needs> read;
         std::shared_ptr<const ring::Needs> write;
         bool doubted = false;
-        bool is_operation = false;
+        bool is_crdt_operation = false;
     };
 
     // Defined in forwarder.cc.
     NodeId& coordinator_of(const Operation& op) { return states_.at(op.forwarding).coordinator; }
     bool begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
-    void draw_request_id(Operation& op);
+    void generate_request_id(Operation& op);
     bool ask_next(const port::Turn& turn, Operation& op);
     void take_back(Operation& op);
     bool try_others(const port::Turn& turn, Operation& op);
@@ -84,8 +84,7 @@ private:
     Meter::Counter& forwards_;
     base::Slab<State> states_;
     std::uint64_t run_id_;  ///< A random number drawn at this start.
-    std::uint64_t ids_drawn_ = 0;
-    std::vector<port::ReplyVersion> values_;  ///< Reused by every reply.
+    std::uint64_t ids_generated_ = 0;
 };
 
 }  // namespace ashlar::request

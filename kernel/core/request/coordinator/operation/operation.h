@@ -57,7 +57,7 @@ private:
 
 /// What the reply will report, besides the counts of the quorum.
 struct Outcome {
-    Dot made;                         ///< The dot of the write's version.
+    Dot made;                         ///< The dot of the write's version, or of one that stands in its place.
     std::optional<std::int64_t> sum;  ///< The value of the counter after an increment.
     bool found = false;               ///< The key had a value before the write.
     bool knows_key = false;           ///< The write looked the key up on this node, which has complete data for it.
@@ -69,7 +69,7 @@ struct Outcome {
 struct Buffers {
     Bytes gathered;                   ///< The merge of the entries that a read has received.
     Bytes entry;                      ///< The entry that the other replicas are asked to store.
-    Bytes written;                    ///< The causal context of the finished write.
+    Bytes reply_context;              ///< The causal context of the finished write.
     LargeEntries::Claim large_claim;  ///< Covers `entry` and `gathered` if they are large.
     LargeEntries::Claim value_claim;  ///< Covers the request's value if it is large.
 };
@@ -117,7 +117,9 @@ struct Operation : KeyRequest, Handling, Round, Buffers, StageStates, RequestTra
     bool is_writing() const { return stage() == Stage::writing || stage() == Stage::completing; }
     /// Whether fallback nodes count towards the quorum of a write.
     bool counts_fallback_nodes() const { return !strict || write_level.level == Level::any; }
-    /// Whether the write may proceed although its initial read reached too few replicas. At worst it leaves a sibling.
+    /// Whether the write may proceed although its initial read reached too few replicas. A new write then leaves a
+    /// sibling at worst. A retry can miss its first attempt, which docs/consistency.md gives as a limit of sloppy
+    /// quorums.
     bool tolerates_partial_read() const {
         return writes() && call != port::Call::put_if && !is_context_doubted && counts_fallback_nodes();
     }
@@ -131,7 +133,7 @@ struct Operation : KeyRequest, Handling, Round, Buffers, StageStates, RequestTra
     void clear() {
         // Keeps enough memory for a typical entry, but not for the largest that the slot has ever held.
         constexpr std::size_t keep = 4096;
-        for (Bytes* bytes : {&key, &value, &seen, &gathered, &entry, &written}) {
+        for (Bytes* bytes : {&key, &value, &seen, &gathered, &entry, &reply_context}) {
             if (bytes->capacity() > keep) Bytes().swap(*bytes);
             bytes->clear();
         }

@@ -90,7 +90,8 @@ void Operations::park(base::SlotId id) {
     if (const ReplicaRequest* silent = next_silent(*op, context_.catalogue.self()))
         look = std::min(look, silence_due_at(*op, *silent));
     deadlines_.set(id.index, look);
-    // Stage::resending takes no lock, because it creates no version and another write may hold the key's lock by now.
+    // Stage::resending takes no lock, because it only replicates the stored entry, and another write may hold the key's
+    // lock by now.
     const bool prepares = op->stage() == Stage::reading || op->stage() == Stage::looking_up;
     if (op->writes() && prepares && !op->holds_lock) {
         key_locks_.hold(op->table, op->key, id);

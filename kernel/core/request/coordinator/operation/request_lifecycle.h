@@ -12,8 +12,8 @@ class RequestLifecycle {
 public:
     /// Routes the operation to its first phase, or routes it again on the current ring.
     virtual void proceed(const port::Turn& turn, base::SlotId id) = 0;
-    /// Continues after a quorum read. `is_own` means that the entry is exactly the one that this node stores.
-    virtual void read_finished(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own) = 0;
+    /// Continues after a quorum read.
+    virtual void read_finished(const port::Turn& turn, Operation& op, const FoundEntry& found) = 0;
     /// Sends the reply or the error, and then calls answered().
     virtual void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) = 0;
     virtual void refuse(const port::Turn& turn, base::SlotId id, const port::Rejection& why) = 0;

@@ -1,7 +1,10 @@
 // The stages of an operation, and the order in which they may follow each other.
 //
-//   get     admitted -> reading -> deciding
-//   write   admitted -> [reading -> deciding] -> [looking_up] -> writing -> [completing]
+//   get                admitted -> reading -> deciding
+//   write              admitted -> [reading -> deciding] -> [looking_up] -> writing -> [completing]
+//   remembered retry   admitted -> resending -> writing -> [completing]
+//   forwarded write    admitted -> forwarded, and at its coordinator admitted -> awaiting_start -> admitted -> as a
+//   write
 //
 // An operation can end in any stage, and Supervisor ends it at its deadline at the latest.
 #pragma once

@@ -46,7 +46,7 @@ bool PlanPhase::answer_from_memory(const port::Turn& turn, Operation& op) {
     return table != nullptr && follow_verdict(turn, op, *table, Evidence::memory, {});
 }
 
-void PlanPhase::continue_after_read(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own) {
+void PlanPhase::continue_after_read(const port::Turn& turn, Operation& op, const FoundEntry& found) {
     // The merged entry may lack this node's own, so an earlier lookup no longer allows the write to replace that.
     op.planning.seen_at = 0;
     if (op.request.given() && follow_verdict(turn, op, context_.catalogue.at(op.table), Evidence::quorum_read, found))
@@ -66,7 +66,7 @@ void PlanPhase::continue_after_read(const port::Turn& turn, Operation& op, const
         op.seen.assign(found.reading->context);
         if (!op.has_context()) op.context = ContextSource::read;
     }
-    plan(turn, op, is_own ? &found : nullptr);
+    plan(turn, op, found.is_own ? &found : nullptr);
 }
 
 WriteFacts PlanPhase::facts_of(const port::Turn& turn, const Operation& op, const tables::ServedTable& table,
@@ -93,7 +93,7 @@ void PlanPhase::plan(const port::Turn& turn, Operation& op, const FoundEntry* at
     op.enter(Stage::looking_up);
     note_lookup(turn, op, *table);
     op.planning.is_for_rules = plan.action != build_on_entry;
-    if (unseen_puts_ >= unseen_puts_most && !op.is_remove() && !op.has_context()) unseen_puts_ = 0;
+    if (unseen_puts_ >= unseen_puts_most && plan.action == look_up && !op.is_remove()) unseen_puts_ = 0;
     if (at_hand != nullptr) return plan_with_entry(turn, op, *table, *at_hand);
     if (read_entry(turn, op, plan.action != look_up_if_cached)) return;
     ++unseen_puts_;
@@ -218,7 +218,7 @@ void PlanPhase::make_version(const port::Turn& turn, Operation& op, tables::Serv
         // If a full disk keeps this node from reserving more counters, another replica takes the write.
         const bool is_full =
             dot.error().code == Code::overloaded && !context_.health.takes_writes(context_.catalogue.self());
-        if (is_full && next_.forwarder.forward_unkept(turn, op, Code::no_space)) return;
+        if (is_full && next_.forwarder.forward_after_own_failure(turn, op, Code::no_space)) return;
         return lifecycle_.refuse(turn, op.id, dot.error());
     }
     Bytes entry;

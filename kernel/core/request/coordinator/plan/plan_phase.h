@@ -1,8 +1,8 @@
 // Takes a write from its admission to the entry that WritePhase replicates.
 //
-// PlanPhase decides nothing itself. It gathers facts, asks judge_retry() and plan_write() in rules/, and carries out
-// their answers. A write that waits for its lookup holds its key's lock, so two writes never build on the same stored
-// entry. Every function here may end the operation (operation/request_lifecycle.h).
+// PlanPhase gathers facts, asks judge_retry() and plan_write() in rules/, and carries out their answers. A write that
+// waits for its lookup holds its key's lock, so two writes never build on the same stored entry. Every function here
+// may end the operation (operation/request_lifecycle.h).
 #pragma once
 
 #include "request/coordinator/plan/many_siblings.h"
@@ -29,8 +29,8 @@ public:
     bool answer_from_memory(const port::Turn& turn, Operation& op);
     /// Plans a write that needs no quorum read.
     void begin(const port::Turn& turn, Operation& op) { plan(turn, op, nullptr); }
-    /// Plans a write after its quorum read. `is_own` means that the entry is exactly the one that this node stores.
-    void continue_after_read(const port::Turn& turn, Operation& op, const FoundEntry& found, bool is_own);
+    /// Plans a write after its quorum read.
+    void continue_after_read(const port::Turn& turn, Operation& op, const FoundEntry& found);
     /// Continues an operation in Stage::looking_up or Stage::resending with the result of its lookup.
     void continue_after_lookup(const port::Turn& turn, Operation& op, const LocalReadResult& answer);
     /// Replicates the stored entry again, for a write that this node has already applied.

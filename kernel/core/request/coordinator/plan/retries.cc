@@ -24,7 +24,7 @@ RetryVerdict Retries::judge(const port::Turn& turn, Operation& op, const tables:
     facts.found = found;
     if (evidence == Evidence::memory) {
         facts.remembered = remembered(op);
-    } else if (op.retry.awaits_verdict() || (evidence == Evidence::quorum_read && !op.asks.empty())) {
+    } else if (op.retry.awaits_verdict() || (evidence == Evidence::quorum_read && !found.is_own)) {
         // A first attempt asks the memory again, because its retry may have arrived while the other replicas were read.
         facts.is_merged = evidence == Evidence::own_entry && is_merged(turn, op, table, found.bytes);
         facts.may_have_seen = context_.requests.may_have_seen(name_of(op), creation_of_request(op, turn.now));
@@ -51,7 +51,7 @@ const RecentRequests::Outcome* Retries::remembered(const Operation& op) const {
 /// Only the resolver can recognise a CRDT operation in an entry. Its contract is to return the entry unchanged then.
 bool Retries::is_merged(const port::Turn& turn, const Operation& op, const tables::ServedTable& table,
                         View entry) const {
-    if (!op.is_operation || entry.empty()) return false;
+    if (!op.is_crdt_operation || entry.empty()) return false;
     Change change = change_of(op, turn.now.wall);
     change.dot = Dot{context_.dots.actor(table.rules.numbers_per_key), context_.dots.last() + 1};
     change.complete_through = op.planning.complete_through;
@@ -63,9 +63,9 @@ Sequence Retries::recall_from_memory(Operation& op) {
     const RecentRequests::Outcome& first = kit::existing(remembered(op), "only a remembered write is recalled");
     // Only the coordinator of the earlier attempt knows the context that it returned.
     if (context_.requests.coordinated.find(name_of(op)) != nullptr)
-        op.written.assign(first.context);
+        op.reply_context.assign(first.context);
     else
-        context_after(op.seen, first.dot, false, scratch_, op.written);
+        context_after(op.seen, first.dot, false, scratch_, op.reply_context);
     op.stamp = first.stamp;
     op.outcome.made = first.dot;
     op.outcome.found = first.found;
@@ -74,12 +74,12 @@ Sequence Retries::recall_from_memory(Operation& op) {
 
 Sequence Retries::recall_from_entry(Operation& op, const tables::ServedTable& table, const Reading& reading) {
     if (const Version* version = version_of(op, &reading)) {
-        context_after(op.seen, version->dot, false, scratch_, op.written);
+        context_after(op.seen, version->dot, false, scratch_, op.reply_context);
         if (table.rules.is_last_write_wins) op.stamp = version->wall;
         op.outcome.made = version->dot;
     } else {
         // The earlier attempt has since been overwritten, so the client gets a context that covers nothing.
-        op.written.clear();
+        op.reply_context.clear();
         op.outcome.made = reading.versions.front().dot;
     }
     op.outcome.found = op.is_remove();

@@ -85,7 +85,7 @@ port::Objection VersionMaker::make(const port::Turn& turn, Operation& op, tables
     }
     const bool has_seen_own = own != nullptr && context_.catalogue.is_read_here(table, op.token) &&
                               all_of_actor_seen(stored, dot.actor, op.seen);
-    context_after(op.seen, dot, has_seen_own, scratch_, op.written);
+    context_after(op.seen, dot, has_seen_own, scratch_, op.reply_context);
     op.outcome.made = dot;
     if (stored.reading != nullptr) op.outcome.found = stored.has_value();
     note_sum(turn, op, table, entry);
@@ -113,7 +113,7 @@ tables::Recording VersionMaker::recording_of(const port::Turn& turn, const Opera
         const bool is_ahead = created > now + request_clock_tolerance && kit::creation_time(op.request, now);
         out.now = is_ahead ? std::min(created, now + record_lead_most) : now;
         out.adds = (is_ahead || !table.rules.is_last_write_wins) && records_.is_on(turn.now.steady, is_ahead) &&
-                   !op.is_operation;
+                   !op.is_crdt_operation;
         out.in_doubt =
             out.adds && (is_ahead || records_.is_in_doubt(turn.now.steady, table.placement->writers(op.token)));
     }
@@ -140,7 +140,7 @@ port::Objection VersionMaker::check_growth(const port::Turn& turn, const Operati
 void VersionMaker::note_sum(const port::Turn& turn, Operation& op, const tables::ServedTable& table, View entry) {
     // Counters are small, so larger entries are not worth decoding.
     constexpr std::size_t counter_bytes_max = 4096;
-    if (!op.is_operation || entry.size() > counter_bytes_max) return;
+    if (!op.is_crdt_operation || entry.size() > counter_bytes_max) return;
     if (!table.resolver.resolver->read(entry, turn.now.wall, reading_)) return;
     op.outcome.sum.reset();
     for (std::uint32_t i = 0; i < reading_.values && !op.outcome.sum; ++i)

@@ -161,26 +161,26 @@ void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult
                counts && !ask.returned ? State::yes
                : answer.ok             ? State::lacks
                                        : State::no);
-    if (!answer.ok) (void)add_stand_in(op, ask.target);
+    if (!answer.ok) (void)add_fallback_node(op, ask.target);
 }
 
 /// Reads also try fallback nodes, because these receive the writes of a silent replica before it is marked down. At
 /// most as many are asked as there are replicas, or else a missing key would be looked for on every node. Those that
 /// fail or stay silent are not counted.
-bool QuorumRead::add_stand_in(Operation& op, const tables::Target& absent) {
+bool QuorumRead::add_fallback_node(Operation& op, const tables::Target& absent) {
     // A scan cannot use fallback nodes, because only replicas hold the whole range.
     if (op.strict || op.stage() != Stage::reading) return false;
     std::vector<NodeId> asked;
-    std::uint32_t stand_ins = 0;
+    std::uint32_t fallback_nodes = 0;
     auto note = [&](const tables::Target& target, bool has_failed) {
         asked.push_back(target.node);
-        if (!target.owner() && !has_failed) ++stand_ins;
+        if (!target.owner() && !has_failed) ++fallback_nodes;
     };
     for (const ReplicaRequest& ask : op.asks)
         note(ask.target, ask.is_silent() || ask.state == ReplicaRequest::State::no);
     for (const tables::Target& candidate : op.candidates) note(candidate, false);
     const Walk& walk = context_.catalogue.at(op.table).placement->walk(op.token);
-    if (stand_ins >= walk.owners) return false;
+    if (fallback_nodes >= walk.owners) return false;
     const tables::Target next =
         tables::next_stand_in(walk, absent.owner() ? absent.node : absent.absent, context_.health, asked);
     if (next.node.value == 0) return false;

@@ -31,7 +31,7 @@ public:
     /// Returns true if the response was counted, in which case the caller must call advance().
     Result<bool> count_response(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer);
     /// Adds a fallback node for `absent` to the candidates of a sloppy read. Returns false if there is none.
-    bool add_stand_in(Operation& op, const tables::Target& absent);
+    bool add_fallback_node(Operation& op, const tables::Target& absent);
     /// Performs read repair: sends the merged entry to every replica whose response was stale.
     void repair_replicas(const port::Turn& turn, Operation& op, View entry, bool shows_value);
     /// Whether a replica that counted towards the quorum lacks part of the entry that was read.

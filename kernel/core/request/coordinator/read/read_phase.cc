@@ -63,7 +63,7 @@ void ReadPhase::pass_by(const port::Turn& turn, Operation& op, ReplicaRequest& s
             turn, op, silent.target.node,
             LocalReadResult{false, fail(Code::unavailable, "a replica is not responding"), {}, true, 0});
     // Leaving the silent replica uncovered triggers a speculative read, which goes to the newly added fallback node.
-    silent.is_covered = !replicas_.add_stand_in(op, silent.target) && op.candidates.empty();
+    silent.is_covered = !replicas_.add_fallback_node(op, silent.target) && op.candidates.empty();
     advance(turn, op);
 }
 
@@ -71,7 +71,7 @@ void ReadPhase::pass_by(const port::Turn& turn, Operation& op, ReplicaRequest& s
 void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool is_own) {
     op.enter(Stage::deciding);
     op.epoch_wait.until = port::never;
-    FoundEntry found{entry};
+    FoundEntry found{entry, nullptr, is_own};
     if (!entry.empty()) {
         const ConflictResolver& resolver = *context_.catalogue.at(op.table).resolver.resolver;
         if (auto opened = resolver.read(entry, op.target->expiry_time(turn.now), reading_); !opened)
@@ -79,7 +79,7 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
         if (reading_.values > 1) op.quorum.mark_merged();
         found.reading = &reading_;
     }
-    lifecycle_.read_finished(turn, op, found, is_own);
+    lifecycle_.read_finished(turn, op, found);
 }
 
 }  // namespace ashlar::request

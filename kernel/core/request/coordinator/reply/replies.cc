@@ -76,8 +76,8 @@ void Replies::send_found(const port::Turn& turn, const Operation& op, const Read
 void Replies::send_written(const port::Turn& turn, const Operation& op) {
     port::Reply reply;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    wrap_context(ContextOf{op.table, table != nullptr ? table->resolver.tag : 0, op.key}, Given{op.written, op.stamp},
-                 reply_context_);
+    wrap_context(ContextOf{op.table, table != nullptr ? table->resolver.tag : 0, op.key},
+                 Given{op.reply_context, op.stamp}, reply_context_);
     reply.item.context = reply_context_;
     // Only a replica can tell that a key did not exist.
     reply.found = op.outcome.found || (op.is_remove() && !op.outcome.knows_key && op.quorum.achieved().owners == 0);

@@ -16,7 +16,7 @@ namespace {
 
 /// Whether `version`, which has the write's request ID, stores something else. A CRDT and an expired value cannot tell.
 bool is_other_write(const KeyRequest& write, const Version& version) {
-    if (version.kind != VersionKind::value || write.is_operation) return false;
+    if (version.kind != VersionKind::value || write.is_crdt_operation) return false;
     return write.is_remove() || version.value != View(write.value);
 }
 
@@ -45,9 +45,14 @@ WallTime latest_time_of(const Version& version) {
                                                     : version.wall;
 }
 
+/// Whether the write would also replace a version that has not reached this node.
+bool replaces_everything(const RetryFacts& facts) {
+    return facts.write.replaces_found() || facts.rules.is_last_write_wins;
+}
+
 /// Whether the write would replace the versions in the entry that its context does not cover.
 bool replaces_unseen(const RetryFacts& facts) {
-    if (!facts.write.is_operation) return facts.write.replaces_found() || facts.rules.is_last_write_wins;
+    if (!facts.write.is_crdt_operation) return replaces_everything(facts);
     return !facts.found.has_value() || !facts.resolver.only_accumulates(facts.found.reading->versions.front());
 }
 
@@ -84,17 +89,13 @@ RetryVerdict judge_unrecognised(const RetryFacts& facts) {
     using enum RetryVerdict;
     const KeyRequest& write = facts.write;
     const RetryState& state = write.retry;
-    if (facts.evidence == Evidence::memory) {
-        // These writes would also replace a version that has not reached this node, so its entry proves nothing.
-        const bool replaces_all = write.replaces_found() || facts.rules.is_last_write_wins;
-        return replaces_all ? needs_read : state.verdict;
-    }
+    if (facts.evidence == Evidence::memory) return replaces_everything(facts) ? needs_read : state.verdict;
     if (facts.is_merged) return is_new;
     if (facts.evidence == Evidence::own_entry) {
         // Clients retry a CRDT operation at the same node, so the other replicas are asked only if that node may have
         // handled it before. This replica may then have missed both the first attempt and the later writes.
         if (state.seen_by_receiver) return needs_read;
-        if (!write.is_operation) return could_undo_later_write(facts) ? needs_read : is_new;
+        if (!write.is_crdt_operation) return could_undo_later_write(facts) ? needs_read : is_new;
     }
     const bool may_be_applied = state.seen_by_replica || state.seen_by_receiver || facts.may_have_seen;
     return may_be_applied && could_undo_later_write(facts) ? unknown : is_new;

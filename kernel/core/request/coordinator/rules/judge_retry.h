@@ -1,12 +1,13 @@
-// Decides whether a write with a request ID may be applied, so that a retry never replaces a later write.
+// Decides whether a write with a request ID may be applied, so that a retry does not replace a later write.
 //
 // An earlier attempt is recognised by its ID, either among the recent requests in a node's memory or in the key's
 // entry. Both are limited, so a write that is not recognised may still be a retry. It is applied if the replicas
 // remember all requests since its ID was created, or if it could not undo a later write. Otherwise its outcome is
 // unknown.
 //
-// A first attempt can be delayed until its retry has succeeded. It is not applied if a replica remembers its ID. It
-// gets no other check, because that would rely on the client's clock and refuse good writes.
+// A first attempt can be delayed until its retry has succeeded. It is not applied if this node remembers its ID, or if
+// the write reads first and one of the replicas that respond does. Any further check would rely on the client's clock,
+// and refuse good writes.
 //
 // The table under "Retried writes" in docs/consistency.md is the specification, and decision 152 has the reasons.
 #pragma once

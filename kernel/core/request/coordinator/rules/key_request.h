@@ -31,7 +31,7 @@ struct KeyRequestFields {
     ContextSource context = ContextSource::none;
     bool overwrite = false;
     /// The value is a CRDT operation, such as an increment. It would take effect twice if two nodes applied it.
-    bool is_operation = false;
+    bool is_crdt_operation = false;
     /// The context names versions unknown to this node, so a read must confirm them.
     bool is_context_doubted = false;
     RetryState retry;
@@ -77,6 +77,7 @@ inline std::uint64_t content_of(const KeyRequest& write) {
 struct FoundEntry {
     View bytes;                        ///< Empty if the key has no entry.
     const Reading* reading = nullptr;  ///< The decoded entry, or nullptr if the key has none.
+    bool is_own = false;               ///< A quorum read needed only this node's entry, and found it in memory.
 
     bool has_value() const { return reading != nullptr && reading->values > 0; }
 };

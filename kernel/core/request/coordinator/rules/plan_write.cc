@@ -20,7 +20,7 @@ constexpr View siblings_advice = ": read the key, then write it with the returne
 /// that found nothing counts as a context.
 bool is_blind(const KeyRequest& write) {
     return write.call == port::Call::put && !write.has_context() && !write.overwrite && !write.is_restore() &&
-           !write.is_operation;
+           !write.is_crdt_operation;
 }
 
 /// Checks that the key has room for one more sibling.

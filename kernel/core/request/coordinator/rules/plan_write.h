@@ -1,8 +1,16 @@
 // The rules that decide whether a table accepts a write, and what must be known before its version is created.
 //
-// These are pure functions: facts go in, and a decision comes out. A rule that needs only the request belongs in
-// check_request(), and one that depends on the key's entry belongs in plan_write(). Either gets a row in the table of
-// tests/unit/request/plan_write_test.cc. The table's part of a rule is a member of tables::WriteRules.
+// These are pure functions: facts go in, and a decision comes out. A new rule belongs in the one that sees what it
+// needs:
+//
+//   check_request()    the request alone
+//   meets_condition()  the entry that a quorum read has merged, for the writes that read first
+//   plan_write()       the coordinator's own entry, which may be stale
+//
+// Two coordinators can still decide at the same time. A rule that must hold even then needs a serial table.
+//
+// The table's part of a rule is a member of tables::WriteRules, and its test is a row in the table of
+// tests/unit/request/plan_write_test.cc.
 #pragma once
 
 #include "port/limits.h"
@@ -47,7 +55,7 @@ struct WritePlan {
         refuse,
     };
     Action action = Action::create_version;
-    bool is_crowded = false;  ///< The write adds a sibling to a key that has more than limits.siblings_warn.
+    bool is_crowded = false;  ///< The write brings the key to at least limits.siblings_warn siblings.
     port::Objection objection = {};
 };
 

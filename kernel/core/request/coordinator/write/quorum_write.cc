@@ -76,7 +76,8 @@ Result<void> QuorumWrite::write_at(const port::Turn& turn, Operation& op, std::s
     // Only a client's request ID is remembered, because clients never retry with an ID that a node generated.
     if (op.has_client_id())
         context_.requests.coordinated.add(
-            name_of(op), {replica_.applied(), op.outcome.made, op.written, op.outcome.found, op.stamp, content_of(op)},
+            name_of(op),
+            {replica_.applied(), op.outcome.made, op.reply_context, op.outcome.found, op.stamp, content_of(op)},
             turn.now.steady);
     ops_.release_key(op);
     if (answer) count(op, op.asks[place], *answer);
@@ -88,12 +89,12 @@ void QuorumWrite::replace_own_copy(const port::Turn& turn, Operation& op, const 
     if (own == nullptr) return;
     const tables::Target target = own->target;
     count(op, *own, LocalWriteResult{false, why, false});
-    ask_stand_in(turn, op, target);
+    ask_fallback_node(turn, op, target);
 }
 
 void QuorumWrite::cover(const port::Turn& turn, Operation& op, tables::Target silent) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (table != nullptr && op.quorum.awaits(datacentre_of(*table, silent))) ask_stand_in(turn, op, silent);
+    if (table != nullptr && op.quorum.awaits(datacentre_of(*table, silent))) ask_fallback_node(turn, op, silent);
 }
 
 wire::WriteRequest QuorumWrite::to_message(const port::Turn& turn, const Operation& op,
@@ -127,7 +128,7 @@ void QuorumWrite::write_there(const port::Turn& turn, Operation& op, std::size_t
         return ops_.park(op.id);
     }
     count(op, op.asks[place], LocalWriteResult{false, not_asked(), false});
-    ask_stand_in(turn, op, target);
+    ask_fallback_node(turn, op, target);
 }
 
 void QuorumWrite::send_unsent(const port::Turn& turn, Operation& op) {
@@ -137,7 +138,7 @@ void QuorumWrite::send_unsent(const port::Turn& turn, Operation& op) {
 }
 
 /// Asks the next fallback node to store a hint for a replica that did not store the write.
-void QuorumWrite::ask_stand_in(const port::Turn& turn, Operation& op, const tables::Target& failed) {
+void QuorumWrite::ask_fallback_node(const port::Turn& turn, Operation& op, const tables::Target& failed) {
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return;
     std::vector<NodeId> asked;
@@ -183,7 +184,7 @@ bool QuorumWrite::count_response(const port::Turn& turn, Operation& op, NodeId f
     count(op, *ask, answer);
     if (!answer.ok && from != context_.catalogue.self()) {
         write_directly(turn, op, from);
-        ask_stand_in(turn, op, target);
+        ask_fallback_node(turn, op, target);
     }
     return true;
 }

@@ -57,7 +57,7 @@ private:
     Result<void> write_at(const port::Turn& turn, Operation& op, std::size_t place, View entry);
     wire::WriteRequest to_message(const port::Turn& turn, const Operation& op, const tables::Target& target) const;
     void write_there(const port::Turn& turn, Operation& op, std::size_t place);
-    void ask_stand_in(const port::Turn& turn, Operation& op, const tables::Target& failed);
+    void ask_fallback_node(const port::Turn& turn, Operation& op, const tables::Target& failed);
     void count(Operation& op, ReplicaRequest& ask, const LocalWriteResult& answer);
 
     // Defined in datacentre_relay.cc.

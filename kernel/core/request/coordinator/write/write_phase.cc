@@ -14,7 +14,8 @@ void WritePhase::begin(const port::Turn& turn, Operation& op, View entry, Sequen
     // another replica if that fails. A read that writes its result back creates none, and goes on without that copy.
     const auto kept = replicas_.write_here(turn, op, entry);
     if (!kept && op.writes()) {
-        if (!forwarder_.forward_unkept(turn, op, kept.error().code)) lifecycle_.refuse(turn, op.id, kept.error());
+        if (!forwarder_.forward_after_own_failure(turn, op, kept.error().code))
+            lifecycle_.refuse(turn, op.id, kept.error());
         return;
     }
     replicas_.write_to_others(turn, op);
