@@ -13,7 +13,7 @@ constexpr Duration fallen_silent_after = milliseconds(300);
 
 }  // namespace
 
-bool RecordKeeping::is_on(Instant, bool also_alone) {
+bool RecordKeeping::is_on(bool also_alone) {
     const ledger::State& state = changes_.state();
     if (state.addresses.empty() && !state.agreed.move.any()) return also_alone && state.agreed.ring.members.size() == 1;
     return state.keeps_request_records;

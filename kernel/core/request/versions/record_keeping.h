@@ -24,7 +24,7 @@ public:
 
     /// Whether writes store their request IDs, as they do if there are other nodes.
     /// With `also_alone`, the result is true for a standalone node too.
-    bool is_on(Instant now, bool also_alone);
+    bool is_on(bool also_alone);
     /// Whether one of the key's replicas has just stopped responding. Clients may then retry writes that it applied.
     bool is_in_doubt(Instant now, const Walk& walk) const;
     /// Returns the time before which request records can be dropped. This node must have complete data for the key.

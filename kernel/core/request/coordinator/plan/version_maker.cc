@@ -112,8 +112,7 @@ tables::Recording VersionMaker::recording_of(const port::Turn& turn, const Opera
         const WallTime now = turn.now.wall, created = kit::time_of(op.request);
         const bool is_ahead = created > now + request_clock_tolerance && kit::creation_time(op.request, now);
         out.now = is_ahead ? std::min(created, now + record_lead_most) : now;
-        out.adds = (is_ahead || !table.rules.is_last_write_wins) && records_.is_on(turn.now.steady, is_ahead) &&
-                   !op.is_crdt_operation;
+        out.adds = (is_ahead || !table.rules.is_last_write_wins) && records_.is_on(is_ahead) && !op.is_crdt_operation;
         out.in_doubt =
             out.adds && (is_ahead || records_.is_in_doubt(turn.now.steady, table.placement->writers(op.token)));
     }
