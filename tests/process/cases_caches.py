@@ -78,6 +78,14 @@ class Framework:
         self.cache.set("hour", 1, 1)
         wait_until("its end", lambda: self.cache.get("hour") is None)
 
+    def test_an_entry_whose_timeout_exceeds_the_longest_ttl_never_expires(self):
+        self.cache.set("set", 1, 99_999_999_999)
+        self.cache.set_many({"many": 1}, 2 ** 63)
+        self.cache.add("added", 1, 3_200_000_001)
+        self.cache.set("longest", 1, 3_200_000_000)
+        self.assertEqual([(self.cache.get(key), self.life(key)) for key in ("set", "many", "added", "longest")],
+                         [(1, None), (1, None), (1, None), (1, 3_200_000_000)])
+
     def test_an_oversized_value_is_not_cached_and_evicts_the_old_value(self):
         self.cache.set_many({"page": "old", "other": "old"})
         with self.assertLogs("ashlar", "WARNING") as told:
@@ -124,7 +132,7 @@ class Framework:
             self.assertEqual([call for call in calls if call != "ring"], ["get", "put_if", "get", "get"])
             self.assertEqual((table.get(self.prefix + "cup")._stored, self.life("cup")), (1, 3600))
 
-    def own_table(self, *options):
+    def own_table(self, *options, **cache_options):
         """Creates a table, and returns its cache and a function that alters it."""
         name = "t" + os.urandom(4).hex()
 
@@ -133,7 +141,7 @@ class Framework:
             self.assertEqual(done.returncode, 0, done.stderr)
         manage("create", *options)
         cluster.wait_table(name)
-        return self.opened(table=name), lambda *words: manage("alter", *words)
+        return self.opened(table=name, **cache_options), lambda *words: manage("alter", *words)
 
     def full_cache(self, *options):
         """Returns a cache whose table is at its quota, and holds the keys "0" to "99"."""
@@ -162,7 +170,8 @@ class Framework:
     def test_a_read_only_table_caches_nothing_but_another_invalid_request_is_an_error(self):
         import ashlar
         cache, alter = self.own_table()
-        self.assertRaises(ashlar.Rejected, cache.set, "cup", "tea", 2000 * 365 * 86400)
+        below_quorum, _ = self.own_table("--resolver", "serial", consistency="one")
+        self.assertRaises(ashlar.Rejected, below_quorum.set, "cup", "tea")
         alter("--read-only")
         wait_until("the refusal", lambda: not cache.add(os.urandom(8).hex(), "tea"))
 

@@ -32,6 +32,7 @@ UNSUPPORTED_FOR = 60.0  # seconds until an atomic increment is tried again on a 
 TOUCHES = 5             # the number of attempts of a conditional write while other clients keep changing the key
 HURRIED_TIMEOUT = 0.1   # the timeout of each call, in seconds, while `ignore_unavailable` is riding out an outage
 HURRIED_FOR = 10.0      # seconds after a failure until calls get the full timeout again
+LONGEST_TTL = 3_200_000_000  # the longest TTL in seconds that a node accepts, about 100 years
 REFUSALS = (api.REASON_ENTRY_TOO_LARGE, api.REASON_REQUEST_TOO_LARGE, api.REASON_READ_ONLY, api.REASON_MIRROR_TARGET, *CROWDED)
 Method = TypeVar("Method", bound=Callable[..., Any])
 
@@ -45,7 +46,8 @@ def is_over(life: Life) -> bool:
 
 
 def ttl_of(life: Life) -> int:
-    return math.ceil(life or 0)
+    """A timeout beyond the longest TTL, such as 99999999999, is a way to say "never"."""
+    return math.ceil(life) if life and life <= LONGEST_TTL else 0
 
 
 def is_refused(why: AshlarError) -> bool:

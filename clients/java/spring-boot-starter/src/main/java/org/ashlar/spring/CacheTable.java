@@ -25,6 +25,8 @@ final class CacheTable {
     /** The reasons for which a table has no room for a value or takes no writes, besides the code {@code NO_SPACE}. */
     private static final Set<String> REFUSALS = Set.of(Reasons.ENTRY_TOO_LARGE, Reasons.REQUEST_TOO_LARGE, Reasons.TOO_MANY_SIBLINGS,
             Reasons.SIBLINGS_TOO_LARGE, Reasons.BLIND_PUT, Reasons.READ_ONLY, Reasons.MIRROR_TARGET);
+    /** A node accepts no longer TTL. A cache that asks for one means that its values never expire. */
+    private static final Duration LONGEST_TTL = Duration.ofSeconds(3_200_000_000L);
 
     private final LevelFallback level;
     private final CacheOutage outage;
@@ -38,7 +40,7 @@ final class CacheTable {
         level = new LevelFallback(table);
         this.outage = outage;
         this.prefix = prefix;
-        this.ttl = ttl;
+        this.ttl = ttl != null && ttl.compareTo(LONGEST_TTL) > 0 ? Duration.ZERO : ttl;
         this.serializer = serializer;
         unreadable = new RepeatedWarning("A cached value under " + prefix + " cannot be read, and counts as a miss");
         notStored = new RepeatedWarning("A value was not cached under " + prefix);

@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.ashlar.client.Ashlar;
+import org.ashlar.client.Consistency;
 import org.ashlar.client.Entry;
 import org.ashlar.client.RejectedException;
 import org.ashlar.client.Store;
@@ -125,6 +126,15 @@ class CacheTest {
     }
 
     @Test
+    void valuesNeverExpireIfTheirTtlExceedsTheLongestOne() {
+        try (var lasting = new AshlarCacheManager(STORE, "cache", namespace, JAVA, name -> Duration.ofSeconds(99_999_999_999L))) {
+            lasting.getCache("prices").put("tea", 3);
+        }
+        assertThat(cache.get("tea", Integer.class)).isEqualTo(3);
+        assertThat(table.get(teaKey).expires()).isEmpty();
+    }
+
+    @Test
     void anOlderSiblingCannotReappearAfterTheLatestHasExpired() {
         Entry<byte[]> missing = table.get(teaKey);
         cache.put("milk", "new");
@@ -171,8 +181,9 @@ class CacheTest {
 
     @Test
     void anInvalidRequestOfAnotherKindIsAnError() {
-        try (AshlarCacheManager endless = new AshlarCacheManager(STORE, "cache", namespace, JAVA, any -> Duration.ofDays(2000 * 365))) {
-            assertThatThrownBy(() -> endless.getCache("prices").put("tea", 1)).isInstanceOf(RejectedException.class);
+        try (Store tooStrict = Ashlar.builder().nodes(Fixtures.NODE).timeout(Duration.ofSeconds(60)).consistency(Consistency.EACH_QUORUM).connect();
+                AshlarCacheManager refused = new AshlarCacheManager(tooStrict, "cache", namespace, JAVA, any -> HOUR)) {
+            assertThatThrownBy(() -> refused.getCache("prices").put("tea", 1)).isInstanceOf(RejectedException.class);
         }
     }
 
