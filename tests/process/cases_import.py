@@ -2,6 +2,7 @@
 
 import fcntl
 import gzip
+import itertools
 import json
 import os
 import signal
@@ -220,7 +221,7 @@ class Files(OneNode):
         soon, digits = int(time.time()) + 9000, "1234567890" * 3 + ".5"
         nested = {"L": [{"M": {"b": {"B": "/w=="}, "set": {"NS": ["1", "2E+3"]}}}, {"NULL": True}, {"BOOL": False}, {"SS": ["é"]}]}
         expired = [{"pk": {"S": "old"}, "sk": {"N": str(i)}, "ttl": {"N": str(soon - 90_000)}} for i in range(20)]
-        ignored = {"N": "1500000000"}, {"N": "9999999999"}, {"S": str(soon)}
+        ignored = {"N": "1500000000"}, {"N": "9999999999"}, {"S": str(soon)}, {"N": str(soon * 1000)}, {"N": str(2 ** 63 - 1)}
         directory = self.dynamodb_export("orders", [{"pk": {"S": "ann"}, "sk": {"N": digits}, "ttl": {"N": str(soon)}}], [], expired,
                                          [{"pk": {"S": "ann"}, "sk": {"N": "2"}, "x": nested}],
                                          [{"pk": {"S": "kept"}, "sk": {"N": str(i)}, "ttl": ttl} for i, ttl in enumerate(ignored)])
@@ -228,24 +229,35 @@ class Files(OneNode):
         done = self.cli("import", "--key-field", "pk", "--key-field", "sk", directory, "-t", "orders", "--expires-field", "ttl")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         there = self.exported("orders")
-        self.assertEqual([there.pop("kept/%d" % i)["expires"] for i in range(3)], ["never"] * 3)
+        self.assertEqual([there.pop("kept/%d" % i)["expires"] for i in range(5)], ["never"] * 5)
+        self.assertIn(b"5 records will never expire", done.stdout)
         self.assertEqual({key: (entry["value"], entry.get("expires_us")) for key, entry in there.items()}, {
             "ann/" + digits: ('{"pk":"ann","sk":%s,"ttl":%d}' % (digits, soon), soon * 1_000_000),
             "ann/2": ('{"pk":"ann","sk":2,"x":[{"b":"/w==","set":[1,2E+3]},null,false,["é"]]}', None)})
 
     def test_a_file_that_would_be_misread_stores_nothing_and_the_message_names_the_cause(self):
-        item = {"pk": {"S": "a/b"}, "sk": {"S": "c"}, "ttl": {"N": str(int(time.time()) + 60)}, "ms": {"N": str(int(time.time() * 1000))}}
+        item = {"pk": {"S": "a/b"}, "sk": {"S": "c"}, "ttl": {"N": str(int(time.time()) + 60)}}
         whole, partial = self.dynamodb_export("whole", [item]), self.dynamodb_export("partial", [item], [item])
         os.remove(partial + "/data/1.json.gz")
         emptied, twice = self.dynamodb_export("emptied", [item], [item]), self.dynamodb_export("twice", [item, {**item, "sk": {"S": "d"}}])
         os.truncate(emptied + "/data/1.json.gz", 0)
         quoted = self.workspace.file("quoted.csv", 'id,text\n1,"a, \\"b\\" c"\n2,d\n')
         change = self.workspace.file("change.json", json.dumps({"Metadata": {}, "Keys": item, "NewImage": item}))
+        incremental = self.dynamodb_export("incremental")
+        os.rmdir(incremental + "/data")
+        self.workspace.file("incremental/manifest-files.json", '{"itemCount":1,"dataFileS3Key":"backups/AWSDynamoDB/data/a.json.gz"}')
+        summarised = self.dynamodb_export("summarised", [item])
+        self.workspace.file("summarised/manifest-summary.json", '{"exportType":"INCREMENTAL_EXPORT"}')
+        ion = self.workspace.file("part.ion.gz", gzip.compress(b'$ion_1_0 {Item:{pk:"a"}}\n'))
+        milliseconds = self.workspace.file("milliseconds.json", json.dumps({"pk": "a", "ms": int(time.time() * 1000)}))
         self.cli("table", "create", "misread", "--group-by", "/")
         for words, cause in (([whole], "--key-field"), ([partial, "--key-field", "pk"], "incomplete"), ([quoted], "--escape backslash"),
                              ([whole, "--key-field", "pk", "--ttl-field", "ttl"], "--expires-field ttl"), ([change, "--key-field", "pk"], "incremental"),
                              ([emptied, "--key-field", "pk"], "1.json.gz has 0 items"), ([twice, "--key-field", "pk"], "sort key"),
-                             ([whole, "--key-field", "pk", "--expires-field", "ms"], "milliseconds"),
+                             ([milliseconds, "--key-field", "pk", "--expires-field", "ms"], "milliseconds"),
+                             ([incremental], "incremental DynamoDB export"), ([summarised], "incremental DynamoDB export"),
+                             ([ion], "Amazon Ion"), ([ion, "--format", "json"], "Amazon Ion"),
+                             ([whole + "/manifest-files.json"], "the manifest of a DynamoDB export"),
                              ([whole, "--key-field", "pk", "--key-field", "sk"], "group separator")):
             with self.subTest(cause):
                 done = self.cli("import", "-t", "misread", *words)
@@ -258,11 +270,14 @@ class Files(OneNode):
         done = self.cli("import", directory, "-t", "large", "--create-table", "--key-field", "pk")
         self.assertEqual((done.returncode, list(self.exported("large"))), (1, ["a"]))
 
+    def test_lines_can_end_with_a_carriage_return_although_a_cell_contains_a_line_feed(self):
+        self.assertEqual(self.stored("mac.csv", 'key,value\ra,"two\nlines"\rb,2\r')[1], {"a": "two\nlines", "b": "2"})
+
     def test_a_backslash_before_a_quote_in_an_unquoted_field_is_stored(self):
         document = json.dumps({"a": 'say "hi"'})
         self.assertEqual(self.stored("documents.tsv", "key\tvalue\n1\t%s\n" % document)[1], {"1": document})
 
-    def test_a_file_from_cassandra_keeps_every_row_of_a_partition(self):
+    def test_a_csv_file_with_escapes_and_a_compound_key_keeps_every_row(self):
         file = self.workspace.file("posts.csv", 'user,at,text\r\nann,1,"a, \\"b\\""\r\nann,2,\\"c:\\\\d\r\nbob,1,\r\n')
         words = ("import", file, "-t", "posts", "--key-column", "user", "--key-column", "at", "--value-column", "text", "--escape", "backslash")
         self.assertIn(b"--group-by", self.cli(*words, "--create-table").stderr)
@@ -340,6 +355,28 @@ class Files(OneNode):
         entries = {entry["key"]: entry for entry in map(json.loads, self.cli("export", "-t", "sessions").stdout.splitlines())}
         self.assertAlmostEqual(entries["s"]["expires_us"] / 1e6, time.time() + 3600, delta=600)
         self.assertEqual(entries["t"]["expires"], "never")
+
+    def test_a_very_long_ttl_is_applied_or_means_never(self):
+        ttls = {"round": 1_000_000_000, "odd": 1_234_567_890, "near": 2_000_000_000, "beyond": 99_999_999_999}
+        text = "".join(json.dumps({"key": key, "value": "x", "ttl": ttl}) + "\n" for key, ttl in ttls.items())
+        code, report = self.cli.json("import", self.workspace.file("long.json", text), "-t", "long", "--create-table", "--ttl-field", "ttl")
+        self.assertEqual((code, report["stored"], report["expiries_ignored"]), (0, 4, 1))
+        entries = self.exported("long")
+        self.assertEqual(entries.pop("beyond")["expires"], "never")
+        for key, entry in entries.items():
+            self.assertAlmostEqual(entry["expires_us"] / 1e6, time.time() + ttls[key], delta=600)
+
+    def test_the_report_lists_the_line_of_every_refused_record_and_their_number_decides_the_exit_code(self):
+        forms = {"csv": ("id,text\n", "k%d,tea", 'k%d,"a, \\"b\\""'), "json": ("\n", '     {"id":"k%d"}', '{"id":"k%d","text":"a"b"}')}
+        for (form, (head, good, bad)), (damaged, strict, exit_code) in itertools.product(
+                forms.items(), (([10], [], 0), ([10], ["--strict"], 1), (range(0, 1000, 100), [], 0), (range(0, 990, 90), [], 1))):
+            with self.subTest(form, damaged=damaged, strict=strict):
+                text = head + "".join((bad if i in damaged else good) % i + "\n" for i in range(1000))
+                words = ("import", self.workspace.file("damaged." + form, text), "-t", "damaged", "--create-table", "--key-field", "id", *strict)
+                code, report = self.cli.json(*words)
+                self.assertEqual((code, report["records"], report["stored"]), (exit_code, 1000, 1000 - len(damaged)))
+                self.assertEqual([reason["lines"] for reason in report["refused"]["reasons"]], [[i + 2 for i in damaged]])
+        self.assertIn(b"on lines 2, 92, 182, ", self.cli(*words).stdout)
 
     def test_a_negative_number_is_accepted_as_a_value_and_not_as_an_option(self):
         self.assertEqual(self.cli("put", "temperature", "-5", "--json").returncode, 0)

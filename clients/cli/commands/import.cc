@@ -74,6 +74,7 @@ private:
     std::size_t batch_max_ = batch_records;
     int acked_ = -1;
     bool has_items_ = false;
+    std::int64_t expiries_ignored_ = 0;
     bool clean_ = true;  ///< No record has failed so far, so the saved progress may advance.
 };
 
@@ -86,9 +87,9 @@ Exit Run::go() {
     const bool complete = static_cast<bool>(moved) && clean_;
     if (complete) note_.remove();
     if (!complete && clean_) static_cast<void>(note_.save(state_));
-    const Account account{wanted_,      text_->format(), text_->reader().remark(),
-                          state_.tally, before_,         restorer_.kept_as_text(),
-                          complete,     seen_,           has_items_};
+    const Account account{
+        wanted_, text_->format(), text_->reader().remark(), state_.tally, before_, restorer_.kept_as_text(), complete,
+        seen_,   has_items_,      expiries_ignored_};
     return report(account, moved, progress_, session_);
 }
 
@@ -161,6 +162,7 @@ Result<Done> Run::load_progress() {
 Result<Done> Run::resume_from(const State& noted) {
     while (first_.kind != import::Found::Kind::end && first_.end_offset <= noted.offset) {
         has_items_ = has_items_ || first_.is_item;
+        if (first_.ignores_expiry) ++expiries_ignored_;
         if (first_.kind == import::Found::Kind::record) seen_.add(first_.record.key);
         first_ = text_->reader().next();
     }
@@ -224,11 +226,12 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
         batch_.tally.refuse("entry over the limit of " + std::to_string(most) + " bytes",
                             preview(record.key, example_bytes) + ": key " + std::to_string(record.key.size()) +
                                 " + value " + std::to_string(largest) + " bytes, " + place,
-                            "entry_too_large");
+                            "entry_too_large", record.line);
         return true;
     }
     if (expired)
-        batch_.tally.refuse("already expired", preview(record.key, example_bytes) + ", " + place, "already_expired");
+        batch_.tally.refuse("already expired", preview(record.key, example_bytes) + ", " + place, "already_expired",
+                            record.line);
     return expired;
 }
 
@@ -239,12 +242,14 @@ Result<Done> Run::add(import::Found found) {
     if (found.kind == import::Found::Kind::settings) return Done{};
     if (found.kind == import::Found::Kind::refused) {
         batch_.tally.refuse(found.refusal.reason,
-                            place + (found.refusal.detail.empty() ? "" : ": " + found.refusal.detail));
+                            place + (found.refusal.detail.empty() ? "" : ": " + found.refusal.detail), "invalid_record",
+                            found.line);
         return Done{};
     }
     Record& record = found.record;
+    record.line = found.line;
     if (record.key.empty()) {
-        batch_.tally.refuse("empty key", place);
+        batch_.tally.refuse("empty key", place, "invalid_record", found.line);
         return Done{};
     }
     if (!record.key_if_taken.empty() && seen_.contains(record.key)) record.key = record.key_if_taken;
@@ -254,6 +259,7 @@ Result<Done> Run::add(import::Found found) {
             ", so the table has a sort key: name it with a second --key-field, and import into an empty table");
     record.key.insert(0, wanted_.key_prefix);
     if (refuse_unsent(record, place)) return Done{};
+    if (found.ignores_expiry) ++expiries_ignored_;
     const bool slow = Restorer::is_for(record);
     bool twice = pipeline_.holds(record.key);
     for (const Record& other : batch_.records) twice = twice || other.key == record.key;
@@ -353,7 +359,7 @@ void add_import(Verb& ashlar) {
                 "CSV: store only this column (default: the column named value, or the whole row as JSON)");
     verb.option("--delimiter", &delimiter, "CSV: field delimiter (default: detected from the first rows)");
     verb.option("--escape", &asked.escape,
-                "CSV: backslash if a backslash escapes the next character, as in files from Cassandra, or none")
+                "CSV: backslash if the file escapes quotes and backslashes with a backslash, or none")
         .one_of({"backslash", "none"});
     verb.number("--header-line", asked.header_line,
                 "CSV: line number of the header (default: the first line, or the first line after a title)", 1);

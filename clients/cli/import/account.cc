@@ -10,6 +10,7 @@ namespace ashlar::cli::import {
 namespace {
 
 constexpr std::int64_t refused_least = 10, refused_percent = 1;
+constexpr std::size_t line_ranges_shown = 20;
 
 /// Whether so many records were not stored that the import has failed. A few bad rows are normal, but many suggest that
 /// the file was misread.
@@ -36,6 +37,7 @@ void print_json(const Account& account, const Result<Done>& moved, const Progres
     document["refused"] = json_reasons(account.tally.refused);
     document["failed"] = json_reasons(account.tally.failed);
     document["keys_repeated"] = account.seen.repeated();
+    document["expiries_ignored"] = account.expiries_ignored;
     document["seconds"] = progress.seconds();
     document["records_per_second"] = progress.per_second(account.tally.records() - account.before);
     if (!account.remark.empty()) document["remark"] = account.remark;
@@ -45,11 +47,30 @@ void print_json(const Account& account, const Result<Done>& moved, const Progres
     session.document(document);
 }
 
+/// Lists the first lines as in "3, 7-9, 12". One line can have several records.
+std::string line_list(const Reason& reason) {
+    std::string out;
+    std::size_t at = 0;
+    for (std::size_t ranges = 0; at < reason.lines.size() && ranges < line_ranges_shown; ++ranges) {
+        const std::uint64_t first = reason.lines[at];
+        std::uint64_t last = first;
+        while (at < reason.lines.size() && reason.lines[at] - last <= 1) last = reason.lines[at++];
+        out += (out.empty() ? "" : ", ") + std::to_string(first) + (last == first ? "" : "-" + std::to_string(last));
+    }
+    const std::int64_t others = reason.count - static_cast<std::int64_t>(at);
+    if (others == 0) return out;
+    return out + " and " + grouped(others) + " more" + (at < reason.lines.size() ? " (see --json)" : "");
+}
+
 void print_reasons(const char* word, const Reasons& reasons, Colour colour, Output& out) {
     const std::int64_t total = Tally::total(reasons);
     out.line(out.paint(total > 0 ? colour : Colour::plain, std::string(word) + grouped(total)));
     for (const auto& [name, reason] : reasons) {
         out.line("  " + grouped(reason.count) + " x " + escape(name) + " (" + escape(reason.example) + ")");
+        if (!reason.lines.empty()) {
+            const bool is_one = reason.lines.front() == reason.lines.back();
+            out.line((is_one ? "    on line " : "    on lines ") + line_list(reason));
+        }
     }
 }
 
@@ -73,6 +94,11 @@ void print_text(const Account& account, const Progress& progress, Output& out) {
                  ": the last record for each key was kept, replacing " + grouped(account.seen.repeats()) + " earlier " +
                  (account.seen.repeats() == 1 ? "record" : "records") +
                  ". If a key has several parts, repeat --key-column or --key-field");
+    }
+    if (account.expiries_ignored > 0) {
+        out.line(grouped(account.expiries_ignored) + (account.expiries_ignored == 1 ? " record" : " records") +
+                 " will never expire, because the TTL or expiry time is not a number or is out of range, as one in "
+                 "milliseconds is");
     }
     if (account.as_text > 0) {
         out.line(grouped(account.as_text) + " CRDT values were stored as plain text, because table " +

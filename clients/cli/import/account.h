@@ -21,7 +21,8 @@ struct Account {
     std::int64_t as_text = 0;  ///< CRDT values that were stored as plain text, because the table is not a CRDT table.
     bool complete = false;
     const SeenKeys& seen;
-    bool has_items = false;  ///< The input is a DynamoDB export, of which nothing may be left behind.
+    bool has_items = false;             ///< The input is a DynamoDB export, of which nothing may be left behind.
+    std::int64_t expiries_ignored = 0;  ///< Records that never expire, although the input gives them a TTL or a time.
 };
 
 /// Prints the report, including the failure that ended the run, if any. Returns the exit code.

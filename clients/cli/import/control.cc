@@ -54,6 +54,8 @@ Found ControlParagraphs::next() {
         text += line.text;
         if (content.front() == ' ' || content.front() == '\t' || content.front() == '#') continue;
         if (!is_field(content) && flaw.empty()) flaw = "line " + std::to_string(line.number) + " is not a field";
+        if (std::string second; !package.empty() && take_field(content, "package", second) && flaw.empty())
+            flaw = "line " + std::to_string(line.number) + " is a second Package field";
         if (!take_field(content, "package", package) && !take_field(content, "architecture", architecture))
             take_field(content, "version", version);
     }

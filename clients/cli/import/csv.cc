@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 
 #include "import/csv_layout.h"
+#include "import/decode.h"
 #include "import/field_names.h"
 #include "output/byte_text.h"
 
@@ -12,8 +13,6 @@ namespace ashlar::cli::import {
 namespace {
 
 constexpr std::size_t sample_bytes = 64 * 1024;
-/// How far a quote may be from the one that closes it. What is read in vain is read again, line by line.
-constexpr std::size_t quoted_bytes_most = 16 * 1024 * 1024;
 
 std::optional<std::size_t> find_name(const std::vector<std::string>& names, std::string_view name) {
     auto at = std::find(names.begin(), names.end(), name);
@@ -32,58 +31,12 @@ std::optional<std::string> find_column(const std::vector<std::string>& names, st
     return std::nullopt;
 }
 
-/// Whether some line is a valid row only if a backslash escapes a quote.
-bool has_escaped_quote(std::string_view text, char delimiter) {
-    for (std::size_t end = 0; (end = text.find('\n')) != std::string_view::npos; text.remove_prefix(end + 1)) {
-        CsvRow plain(delimiter), escaped(delimiter, false, true);
-        plain.consume_line(text.substr(0, end + 1));
-        escaped.consume_line(text.substr(0, end + 1));
-        if (plain.broken() && !escaped.broken() && !escaped.open()) return true;
-    }
-    return false;
-}
-
 std::string trimmed(const std::string& name) {
     const auto first = name.find_first_not_of(' ');
     return first == std::string::npos ? "" : name.substr(first, name.find_last_not_of(' ') - first + 1);
 }
 
 }  // namespace
-
-/// Rows without any content are passed over: spreadsheets save them.
-CsvRows::Cut CsvRows::take_row(CsvRow& row, Found& refusal) {
-    Line line;
-    while (lines_.next(line)) {
-        refusal.line = line.number;
-        row = CsvRow(columns_.delimiter, blanks_between_, columns_.has_escapes.value_or(false));
-        row.consume_line(line.text);
-        std::string more;  // lines behind the first
-        std::size_t size = line.text.size();
-        bool too_long = line.too_long;
-        while (!too_long && row.open() && more.size() < quoted_bytes_most && lines_.next(line)) {
-            row.consume_line(line.text);
-            more += line.text;
-            too_long = line.too_long;
-        }
-        size += more.size();
-        const std::uint64_t first = refusal.line;
-        if (too_long || (size > lines_.line_bytes_max() && !row.open() && !row.broken())) {
-            refusal = refuse("row over " + std::to_string(lines_.line_bytes_max()) + " bytes");
-        } else if (row.open() || row.broken()) {
-            // The quote is to blame, not the rows that it took in.
-            lines_.give_back(more);
-            refusal = refuse("row with broken quotes",
-                             row.open() ? "unterminated quoted field" : "text after a closing quote");
-        } else if (row.empty()) {
-            continue;
-        } else {
-            return Cut::row;
-        }
-        refusal.line = first;
-        return Cut::refused;
-    }
-    return Cut::end;
-}
 
 /// Goes to the line that names the columns, and finds out what separates them.
 std::optional<std::string> CsvRows::find_header() {
@@ -93,24 +46,19 @@ std::optional<std::string> CsvRows::find_header() {
     const std::string_view sample = lines_.ahead(sample_bytes);
     CsvLayout layout = csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0);
     if (!layout.flaw.empty()) return layout.flaw;
-    if (!columns_.has_escapes && has_escaped_quote(sample, layout.delimiter))
-        return "quotes seem to be escaped with backslashes, as Cassandra writes them: confirm that with --escape "
-               "backslash, or refuse such rows with --escape none";
-    columns_.delimiter = layout.delimiter;
-    blanks_between_ = layout.blanks_between;
+    splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes);
     if (columns_.header_line == 0) lines_.take(layout.header_at);
     return std::nullopt;
 }
 
 std::optional<std::string> CsvRows::open() {
     if (auto flaw = find_header()) return flaw;
-    CsvRow header(columns_.delimiter, blanks_between_);
-    Found refusal;
-    const Cut cut = take_row(header, refusal);
-    if (cut == Cut::end) return "the CSV file is empty: it needs a header line";
-    if (cut == Cut::refused) return "the CSV header is not a valid row: " + refusal.refusal.reason;
-    header_line_ = refusal.line;
-    return take_names(header.fields());
+    const auto header = splitter_->next();
+    if (!header) return "the CSV file is empty: it needs a header line";
+    if (header->refusal) return "the CSV header is not a valid row: " + header->refusal->reason;
+    header_line_ = header->line;
+    if (auto flaw = take_names(header->fields)) return flaw;
+    return splitter_->expect_columns(names_.size(), sample_bytes);
 }
 
 std::optional<std::string> CsvRows::take_names(const std::vector<std::string>& names) {
@@ -168,10 +116,16 @@ std::string CsvRows::remark() const {
         out += (out.empty() ? "" : "; ") + std::string("the header was read from line ") +
                std::to_string(header_line_) + " (use --header-line to choose another)";
     }
-    if (rows_with_backslashes_ != 0)
-        out += (out.empty() ? "" : "; ") + std::to_string(rows_with_backslashes_) +
-               " rows were stored with a backslash: check them, because cqlsh writes line breaks as \\n and can double "
-               "backslashes";
+    const auto mention = [&out](const Noted& rows, const char* what) {
+        if (rows.count == 0) return;
+        out += (out.empty() ? "" : "; ") + std::string(what) + ": " + std::to_string(rows.count) +
+               ", the first on line " + std::to_string(rows.first_line);
+    };
+    mention(repeated_headers_, "repetitions of the header that were skipped");
+    mention(short_rows_, "rows whose missing last fields were taken to be empty");
+    if (splitter_->has_escapes())
+        mention(with_backslashes_,
+                "rows with a backslash, which you should check because programs escape it differently");
     // Who named the column of the value knows what that leaves out.
     if (!value_at_ || !columns_.value.empty()) return out;
     std::string others;
@@ -218,22 +172,32 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
         object[names_[i]] = fields[i];
     }
     out.record.values.push_back({value_at_ ? fields[*value_at_] : boost::json::serialize(object), {}, false, {}});
-    if (const auto why = set_expiry(expires_at_ ? fields[*expires_at_] : "", out.record))
+    if (const auto why = set_expiry(expires_at_ ? fields[*expires_at_] : "", out))
         return refuse(why->reason, why->detail);
     return out;
 }
 
+/// Files that were concatenated repeat the header, and perhaps the byte order mark before it.
+bool CsvRows::is_header(const std::vector<std::string>& fields) const {
+    if (names_.size() < 2 || fields.size() < names_.size()) return false;
+    for (std::size_t i = fields.size(); i-- > 1;)
+        if (trimmed(fields[i]) != (i < names_.size() ? names_[i] : "")) return false;
+    const std::string first = trimmed(fields[0]), mark(utf8_mark);
+    return first == names_[0] || first == mark + names_[0] || first == mark + '"' + names_[0] + '"';
+}
+
 Found CsvRows::next() {
-    CsvRow row(columns_.delimiter, blanks_between_);
+    auto piece = splitter_->next();
+    for (; piece && is_header(piece->fields); piece = splitter_->next()) repeated_headers_.add(piece->line);
     Found out;
-    const Cut cut = take_row(row, out);
-    const std::uint64_t line = cut == Cut::end ? lines_.number() : out.line;
-    const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
-    if (cut == Cut::row && columns_.has_escapes.value_or(false) && std::ranges::any_of(row.fields(), has_backslash))
-        ++rows_with_backslashes_;
-    if (cut == Cut::row) out = record_of(row.fields());
-    if (cut == Cut::end || !lines_.trouble().empty()) out = Found();
-    out.line = line;
+    if (piece && lines_.trouble().empty())
+        out = piece->refusal ? refuse(piece->refusal->reason, piece->refusal->detail) : record_of(piece->fields);
+    if (out.kind == Found::Kind::record) {
+        const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
+        if (std::ranges::any_of(piece->fields, has_backslash)) with_backslashes_.add(piece->line);
+        if (piece->fields.size() < names_.size()) short_rows_.add(piece->line);
+    }
+    out.line = piece ? piece->line : lines_.number();
     out.end_offset = lines_.offset();
     return out;
 }

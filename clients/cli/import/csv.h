@@ -1,4 +1,4 @@
-// CSV: a header line that names the columns, then rows (csv_row.h), each a record.
+// CSV: a header line that names the columns, then rows (csv_splitter.h), each a record.
 //
 // Key: the column named by --key-column, else the one called key, else the first. Value: the column named by
 // --value-column, else the one called value when there is a key column of that name, else the row as a JSON object.
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "import/csv_row.h"
+#include "import/csv_splitter.h"
 #include "import/lines.h"
 #include "import/more_fields.h"
 #include "import/record.h"
@@ -20,7 +20,7 @@ struct CsvColumns {
     char delimiter = 0;                    ///< 0: seen from the file
     std::uint64_t header_line = 0;         ///< 0: seen from the file
     bool any_bytes = false;                ///< fields need not be UTF-8
-    std::optional<bool> has_escapes = {};  ///< Whether a backslash escapes the next character, if the user has said so.
+    std::optional<bool> has_escapes = {};  ///< Whether a backslash is an escape character, if the user has said so.
     MoreFields more = {};
 };
 
@@ -34,10 +34,15 @@ public:
     std::string remark() const override;
 
 private:
-    enum class Cut { row, refused, end };
-    Cut take_row(CsvRow& row, Found& refusal);
+    /// Rows that the user should know about.
+    struct Noted {
+        std::uint64_t count = 0, first_line = 0;
+        void add(std::uint64_t line) { first_line = count++ == 0 ? line : first_line; }
+    };
+
     std::optional<std::string> find_header();
     std::optional<std::string> take_names(const std::vector<std::string>& names);
+    bool is_header(const std::vector<std::string>& fields) const;
     Found record_of(const std::vector<std::string>& fields) const;
 
     Lines& lines_;
@@ -47,8 +52,8 @@ private:
     std::size_t key_at_ = 0;
     std::vector<std::size_t> more_keys_at_;
     std::optional<std::size_t> value_at_, expires_at_;
-    std::uint64_t rows_with_backslashes_ = 0;  ///< Counted only if backslashes are escapes.
-    bool blanks_between_ = false;
+    std::optional<CsvSplitter> splitter_;
+    Noted with_backslashes_, short_rows_, repeated_headers_;
     bool key_chosen_ = false;  ///< by the user, or by its name
 };
 

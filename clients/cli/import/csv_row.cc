@@ -9,12 +9,16 @@ void CsvRow::consume_line(std::string_view line) {
     if (content.ends_with('\n')) content.remove_suffix(1);
     if (content.ends_with('\r')) content.remove_suffix(1);
     std::string_view rest = content;
-    for (std::size_t at = 0; has_escapes_ && !rest.empty() && (at = rest.find('\\')) < rest.size() - 1;
-         rest.remove_prefix(at + 2)) {
+    for (std::size_t at = 0; escapes_ != Escapes::none && (at = rest.find('\\')) != std::string_view::npos;) {
         consume_content(rest.substr(0, at));
+        const char next = at + 1 < rest.size() ? rest[at + 1] : '\n';
+        const bool escapes = (open() || escapes_ == Escapes::everywhere) &&
+                             (next == '\\' || next == '"' || next == '\'' || next == delimiter_);
+        has_unquoted_backslash_ = has_unquoted_backslash_ || (!escapes && !open());
         if (at_ == At::closed) at_ = At::broken;
         if (at_ == At::begin) at_ = At::plain;
-        fields_.back() += rest[at + 1];
+        fields_.back() += escapes ? next : '\\';
+        rest.remove_prefix(at + (escapes ? 2 : 1));
     }
     consume_content(rest);
     if (open()) fields_.back() += line.substr(content.size());
@@ -45,6 +49,7 @@ void CsvRow::consume_content(std::string_view text) {
             at_ = At::quoted;
         } else {
             const std::string_view plain = text.substr(0, text.find(delimiter_));
+            has_unquoted_quote_ = has_unquoted_quote_ || plain.find('"') != std::string_view::npos;
             fields_.back() += plain;
             text.remove_prefix(plain.size());
             at_ = At::plain;
@@ -52,8 +57,10 @@ void CsvRow::consume_content(std::string_view text) {
     }
 }
 
-bool CsvRow::empty() const {
-    return std::all_of(fields_.begin(), fields_.end(), [](const std::string& field) { return field.empty(); });
+std::size_t CsvRow::filled_fields() const {
+    std::size_t count = fields_.size();
+    while (count > 0 && fields_[count - 1].empty()) --count;
+    return count;
 }
 
 }  // namespace ashlar::cli::import

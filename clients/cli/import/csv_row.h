@@ -10,10 +10,13 @@ namespace ashlar::cli::import {
 
 class CsvRow {
 public:
-    /// With `blanks_between`, spaces after a delimiter are skipped. With `has_escapes`, a backslash makes the next
-    /// character an ordinary one.
-    explicit CsvRow(char delimiter, bool blanks_between = false, bool has_escapes = false)
-        : delimiter_(delimiter), blanks_between_(blanks_between), has_escapes_(has_escapes) {}
+    /// The fields in which a backslash escapes a backslash, a quote, an apostrophe or the delimiter. Before any other
+    /// character, it is always kept.
+    enum class Escapes { none, in_quotes, everywhere };
+
+    /// With `blanks_between`, spaces after a delimiter are skipped.
+    explicit CsvRow(char delimiter, bool blanks_between = false, Escapes escapes = Escapes::none)
+        : delimiter_(delimiter), blanks_between_(blanks_between), escapes_(escapes) {}
 
     /// Parses the next line, including its line break. Call this again while the row is open().
     void consume_line(std::string_view line);
@@ -21,8 +24,14 @@ public:
     bool open() const { return at_ == At::quoted; }
     /// Whether a closing quote was followed by something other than a delimiter.
     bool broken() const { return at_ == At::broken; }
-    bool empty() const;
-    const std::vector<std::string>& fields() const { return fields_; }
+    bool is_complete() const { return !open() && !broken(); }
+    /// Whether an unquoted field contains this character, and it was no part of an escape.
+    bool has_unquoted_quote() const { return has_unquoted_quote_; }
+    bool has_unquoted_backslash() const { return has_unquoted_backslash_; }
+    /// The number of fields up to the last one that is not empty.
+    std::size_t filled_fields() const;
+    const std::vector<std::string>& fields() const& { return fields_; }
+    std::vector<std::string> fields() && { return std::move(fields_); }
 
 private:
     enum class At { begin, plain, quoted, closed, broken };
@@ -30,7 +39,8 @@ private:
 
     char delimiter_;
     bool blanks_between_;
-    bool has_escapes_;
+    Escapes escapes_;
+    bool has_unquoted_quote_ = false, has_unquoted_backslash_ = false;
     At at_ = At::begin;
     std::vector<std::string> fields_{1};
 };

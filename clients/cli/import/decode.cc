@@ -15,7 +15,6 @@ namespace {
 constexpr std::size_t sniffed_bytes = 4096;
 constexpr std::size_t decoded_block_bytes = 16 * 1024;
 constexpr std::size_t whole_block_bytes = 1024 * 1024;
-constexpr std::string_view utf8_mark = "\xEF\xBB\xBF";
 
 class Converter {
 public:
@@ -70,10 +69,17 @@ bool zeros_at(std::string_view head, std::size_t place) {
     return zeros[place] * 4 > head.size() && zeros[1 - place] == 0;
 }
 
-/// Old Macintosh files end their lines with a carriage return alone.
+/// Old Macintosh files end their lines with a carriage return alone, but can have line feeds within quoted cells.
 bool has_only_returns(std::string_view head) {
-    const auto first = head.find('\r');
-    return first != std::string_view::npos && first + 1 < head.size() && head.find('\n') == std::string_view::npos;
+    const auto first = head.find_first_of("\r\n");
+    if (first == std::string_view::npos || first + 1 == head.size() || head[first] != '\r' || head[first + 1] == '\n')
+        return false;
+    bool is_quoted = false;
+    for (const char c : head) {
+        if (c == '"') is_quoted = !is_quoted;
+        if (c == '\n' && !is_quoted) return false;
+    }
+    return true;
 }
 
 ByteSource with_line_feeds(ByteSource source) {

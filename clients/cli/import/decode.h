@@ -12,6 +12,8 @@ namespace ashlar::cli::import {
 
 /// The encoding name that passes all bytes through unchanged.
 inline constexpr const char* any_bytes = "binary";
+/// The byte order mark in UTF-8.
+inline constexpr std::string_view utf8_mark = "\xEF\xBB\xBF";
 
 struct Decoded {
     ByteSource source;

@@ -57,11 +57,21 @@ std::optional<std::uint64_t> item_count(const json::value& entry) {
     return static_cast<std::uint64_t>(count->get_int64());
 }
 
-Result<Done> compare_with_summary(const std::vector<DataFile>& files, const fs::path& summary) {
+/// Returns null if the file is missing or is not JSON.
+json::value parsed_file(const fs::path& path) {
     std::string text;
-    std::getline(std::ifstream(summary), text, '\0');
+    std::getline(std::ifstream(path), text, '\0');
     boost::system::error_code error;
-    const std::optional<std::uint64_t> all = item_count(json::parse(text, error));
+    return json::parse(text, error);
+}
+
+Failure incremental_export(const fs::path& directory) {
+    return failed(directory.string() +
+                  " is an incremental DynamoDB export, which has only changes: import a full export");
+}
+
+Result<Done> compare_with_summary(const std::vector<DataFile>& files, const fs::path& summary) {
+    const std::optional<std::uint64_t> all = item_count(parsed_file(summary));
     std::uint64_t listed = 0;
     for (const DataFile& file : files) listed += file.items.value_or(0);
     if (!all || *all == listed) return Done{};
@@ -81,7 +91,11 @@ Result<std::vector<DataFile>> listed_files(const fs::path& manifest, const fs::p
         const json::value* key = entry.is_object() ? entry.get_object().if_contains("dataFileS3Key") : nullptr;
         if (key == nullptr || !key->is_string())
             return failed(manifest.string() + " is not the manifest of a DynamoDB export");
-        const fs::path file = data / fs::path(std::string(key->get_string())).filename();
+        const fs::path listed = std::string(key->get_string());
+        // Incremental exports share one data directory, whereas that of a full export lies below its ID.
+        if (listed.parent_path().parent_path().filename() == "AWSDynamoDB")
+            return incremental_export(manifest.parent_path());
+        const fs::path file = data / listed.filename();
         const fs::path unpacked = fs::path(file).replace_extension();
         std::error_code missing;
         if (!fs::exists(file, missing) && !fs::exists(unpacked, missing))
@@ -109,7 +123,13 @@ std::vector<DataFile> found_files(const fs::path& data) {
 Result<std::vector<DataFile>> dynamodb_files(const std::string& directory) {
     std::error_code error;
     const fs::path given = fs::canonical(directory, error);
-    const fs::path data = fs::is_directory(given / "data", error) ? given / "data" : given;
+    // An incremental export has a manifest, but its data files are elsewhere.
+    const bool is_top = fs::is_directory(given / "data", error) ||
+                        (fs::exists(given / "manifest-files.json", error) && found_files(given).empty());
+    const fs::path data = is_top ? given / "data" : given;
+    const json::value summary = parsed_file(data.parent_path() / "manifest-summary.json");
+    const json::value* type = summary.is_object() ? summary.get_object().if_contains("exportType") : nullptr;
+    if (type != nullptr && *type == "INCREMENTAL_EXPORT") return incremental_export(data.parent_path());
     const fs::path manifest = data.parent_path() / "manifest-files.json";
     const bool has_manifest = data.filename() == "data" && fs::exists(manifest, error);
     auto out = has_manifest ? listed_files(manifest, data) : Result<std::vector<DataFile>>(found_files(data));
@@ -117,11 +137,18 @@ Result<std::vector<DataFile>> dynamodb_files(const std::string& directory) {
     if (out->empty())
         return failed(directory +
                       " is a directory, but not a DynamoDB export: name a file, or the directory that contains "
-                      "manifest-files.json");
-    if (out->front().path.ends_with(".ion.gz") || out->front().path.ends_with(".ion"))
-        return failed(directory + " is an export in the format Amazon Ion: export the table as DynamoDB JSON");
+                      "manifest-files.json. To import several files, pipe them through cat");
+    if (out->front().path.ends_with(".ion.gz") || out->front().path.ends_with(".ion")) return ion_export(directory);
     std::ranges::sort(*out, {}, &DataFile::path);
     return out;
+}
+
+bool is_ion(std::string_view head) {
+    return head.starts_with("$ion_1_0") || head.starts_with(std::string_view("\xE0\x01\x00\xEA", 4));
+}
+
+Failure ion_export(const std::string& path) {
+    return failed(path + " is in the format Amazon Ion: export the table as DynamoDB JSON");
 }
 
 const json::object* dynamodb_item(const json::object& object) {
@@ -132,6 +159,8 @@ const json::object* dynamodb_item(const json::object& object) {
 std::optional<Refusal> other_dynamodb_output(const json::object& object) {
     if (object.contains("Metadata") && object.contains("Keys"))
         return Refusal{"a change from an incremental DynamoDB export: import a full export", ""};
+    if (object.contains("dataFileS3Key") || object.contains("manifestFilesS3Key"))
+        return Refusal{"the manifest of a DynamoDB export: import the directory that contains it", ""};
     if (object.contains("Items") && object.contains("ScannedCount"))
         return Refusal{"the output of aws dynamodb scan: pipe it through jq -c '.Items[] | {Item: .}'", ""};
     return std::nullopt;

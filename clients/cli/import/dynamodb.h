@@ -21,6 +21,10 @@ struct DataFile {
 /// none, if one that the manifest lists is missing, or if the manifest lists fewer items than the summary.
 Result<std::vector<DataFile>> dynamodb_files(const std::string& directory);
 
+/// Whether a file that begins with these bytes is in DynamoDB's other export format, Amazon Ion.
+bool is_ion(std::string_view head);
+Failure ion_export(const std::string& path);
+
 /// Returns the attributes if the object has the form {"Item": {...}}, and otherwise nullptr.
 const boost::json::object* dynamodb_item(const boost::json::object& object);
 /// Returns the reason if the object is some other output of DynamoDB, which cannot be imported.

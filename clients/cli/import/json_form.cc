@@ -23,9 +23,12 @@ constexpr std::array<std::string_view, 10> members = {"key",     "key_base64", "
                                                       "expires", "kind",       "siblings", "table",        "dot"};
 
 void note_unused(const json::object& object, std::vector<std::string>& out) {
-    for (const auto& member : object)
-        if (std::find(members.begin(), members.end(), std::string_view(member.key())) == members.end())
-            out.emplace_back(member.key());
+    for (const auto& [name, value] : object) {
+        // Other programs use these two names for other things.
+        const bool is_foreign = (name == "expires" && value != "never") || (name == "table" && !value.is_object());
+        if (is_foreign || std::find(members.begin(), members.end(), std::string_view(name)) == members.end())
+            out.emplace_back(name);
+    }
 }
 
 /// Lists the member names, as in "id, name, city", so that the user can choose a key.
@@ -77,7 +80,9 @@ std::optional<std::string> bytes_of(const json::object& from, std::string_view s
 std::optional<std::string> key_of(const json::value& value, std::string_view spelled, const std::string& name,
                                   Refusal& why) {
     if (value.is_string()) return std::string(value.get_string());
-    if (value.is_int64() || value.is_uint64()) return std::string(member_text(spelled, name).value_or(""));
+    // The parser turns an integer beyond 64 bits into a double, so the spelling decides.
+    const std::string_view text = member_text(spelled, name).value_or("");
+    if (value.is_number() && text.find_first_of(".eE") == std::string_view::npos) return std::string(text);
     why.reason = "member " + name + " is not a string or an integer";
     return std::nullopt;
 }
@@ -164,19 +169,33 @@ Found whole(const json::object& object, const std::vector<std::string>& key_fiel
     return out;
 }
 
+/// Whether a TTL is more probably a time. Round numbers, whole years and the largest 32-bit number are common ways to
+/// say "never".
+bool is_near_the_present(std::int64_t seconds) {
+    constexpr std::int64_t year = 365 * 86'400, round = 10'000'000;
+    const std::int64_t now = now_us() / 1'000'000;
+    return seconds > now - 5 * year && seconds < now + 10 * year && seconds % round != 0 && seconds % year != 0 &&
+           seconds != INT32_MAX;
+}
+
 Found with_ttl(Found found, const json::object& object, const std::string& ttl_field) {
     const json::value* ttl = ttl_field.empty() ? nullptr : object.if_contains(ttl_field);
     if (ttl == nullptr || found.kind != Found::Kind::record) return found;
     constexpr std::int64_t most = 3'200'000'000;  // The largest TTL that the API accepts.
+    constexpr std::int64_t long_ttl = 1'000'000'000;
     std::erase(found.unused, ttl_field);
-    if (!ttl->is_int64() || ttl->get_int64() > most)
+    if (ttl->is_null()) return found;
+    if (ttl->is_number() && ttl->to_number<double>() > most) {
+        ignore_expiry(found);
+        return found;
+    }
+    if (!ttl->is_int64())
         return refuse("member " + ttl_field + " is not a valid number of seconds", json::serialize(*ttl));
-    // Whole years and the largest 32-bit number are common ways to say "never".
-    constexpr std::int64_t time_least = 1'000'000'000, time_most = INT32_MAX - 1, year = 365 * 86'400;
-    if (ttl->get_int64() >= time_least && ttl->get_int64() <= time_most && ttl->get_int64() % year != 0)
+    if (is_near_the_present(ttl->get_int64()))
         return refuse("member " + ttl_field +
                           " looks like a time in seconds since 1970, not a TTL: use --expires-field " + ttl_field,
                       json::serialize(*ttl));
+    found.has_long_ttl = ttl->get_int64() >= long_ttl;
     for (Value& value : found.record.values) {
         value.never_expires = ttl->get_int64() <= 0;
         if (!value.never_expires) value.expires_us = now_us() + ttl->get_int64() * 1'000'000;
@@ -190,15 +209,16 @@ Found with_expiry(Found found, const json::object& object, std::string_view spel
     const json::value* time = object.if_contains(field);
     std::erase(found.unused, field);
     if (time == nullptr || time->is_null()) return found;
-    // DynamoDB keeps an item whose TTL attribute is not a number, or lies more than five years in the past.
+    // DynamoDB keeps an item whose TTL attribute is not a number, or lies more than five years in the past. It takes
+    // milliseconds for a time in the distant future.
     constexpr double five_years_s = 5 * 365.25 * 86'400;
-    if (is_dynamodb &&
-        (!time->is_number() || time->to_number<double>() < static_cast<double>(now_us()) / 1e6 - five_years_s)) {
-        for (Value& value : found.record.values) value.never_expires = true;
+    const double seconds = time->is_number() ? time->to_number<double>() : 0;
+    if (is_dynamodb && (seconds < static_cast<double>(now_us()) / 1e6 - five_years_s || seconds > never_s)) {
+        ignore_expiry(found);
         return found;
     }
     Refusal unused;
-    const auto why = set_expiry(*bytes_of(object, spelled, field, unused), found.record);
+    const auto why = set_expiry(*bytes_of(object, spelled, field, unused), found);
     return why ? refuse(why->reason, why->detail) : found;
 }
 
@@ -237,10 +257,8 @@ Found record_of_item(const json::object& item, const std::string& key_field, con
 Found record_of(std::string_view text, const std::string& key_field, const std::string& ttl_field,
                 const MoreFields& more) {
     boost::system::error_code error;
-    // The limit turns hostile input into an error instead of a stack overflow. DynamoDB allows 32 levels, each of which
-    // takes two in its export.
     json::parse_options options;
-    options.max_depth = 72;
+    options.max_depth = json_depth_max;
     const json::value value = json::parse(text, error, {}, options);
     if (error && !is_utf8(text))
         return refuse("not UTF-8: specify the file's encoding, for example --encoding windows-1252");

@@ -1,9 +1,10 @@
 #include "import/json_records.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "import/decode.h"
 #include "import/json_form.h"
-#include "import/json_scan.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {
@@ -11,34 +12,48 @@ namespace {
 
 constexpr std::size_t gap_most = 1024;
 constexpr std::size_t names_most = 10, name_bytes_most = 60;
+/// cqlsh prints this above the rows of SELECT JSON.
+constexpr std::string_view cqlsh_heading = "[json]";
 
 bool is_gap(char c) {
     return c == ' ' || c == '\t' || c == '\r';
 }
 
-/// Returns the length of a line's leading white space.
-std::size_t indent_of(std::string_view line) {
-    return static_cast<std::size_t>(std::find_if_not(line.begin(), line.end(), is_gap) - line.begin());
-}
-
-std::string over(const Lines& lines) {
-    return "record over " + std::to_string(lines.line_bytes_max()) + " bytes";
-}
-
 }  // namespace
 
+void JsonRecords::begin_line() {
+    place_.indent = 0;
+    place_.shares_line = false;
+    is_first_on_line_ = true;
+}
+
+/// Whether the bracket that comes next encloses records. Files that were concatenated have several such arrays.
+bool JsonRecords::opens_array() {
+    const std::string_view line = json_trimmed(lines_.peek_line(0, gap_most));
+    is_from_cqlsh_ = is_from_cqlsh_ || line == cqlsh_heading;
+    if (!begun_) return true;
+    if (awaits_bracket_ && !(is_first_on_line_ && place_.indent == 0)) return false;
+    const std::string_view inside = json_trimmed(line.substr(1));
+    return inside.empty() || inside.front() == '{' || inside.front() == ']';
+}
+
 bool JsonRecords::skip_between() {
-    for (std::string_view rest = lines_.ahead(); !rest.empty(); rest = lines_.ahead()) {
-        const char c = rest.front();
-        const bool opens = !begun_ && c == '[';
-        const bool between = c == '\n' || c == ',' || is_gap(c) || (in_array_ && c == ']');
-        if (!opens && !between) {
+    while (!lines_.ahead().empty()) {
+        const char c = lines_.ahead().front();
+        if (c == utf8_mark.front() && lines_.peek_line(0, utf8_mark.size()) == utf8_mark) {
+            lines_.take(utf8_mark.size());
+            continue;
+        }
+        if (c == '[' && opens_array()) {
+            begun_ = awaits_bracket_ = place_.in_array = place_.shares_line = true;
+        } else if (c == ']' && place_.in_array) {
+            awaits_bracket_ = false;
+        } else if (c != '\n' && c != ',' && !is_gap(c)) {
             begun_ = true;
             return true;
         }
-        begun_ = begun_ || opens;
-        in_array_ = in_array_ || opens;
-        indent_ = c == '\n' ? 0 : indent_ + 1;
+        if (is_first_on_line_) ++place_.indent;
+        if (c == '\n') begin_line();
         lines_.take(1);
     }
     return false;
@@ -46,20 +61,21 @@ bool JsonRecords::skip_between() {
 
 /// After an object, consumes the rest of the line if it is blank.
 void JsonRecords::skip_line_end() {
-    for (std::size_t blanks = 0; blanks < gap_most; ++blanks) {
-        const std::string_view rest = lines_.ahead(blanks + 1);
-        if (rest.size() <= blanks || (rest[blanks] != '\n' && !is_gap(rest[blanks]))) return;
-        if (rest[blanks] != '\n') continue;
-        lines_.take(blanks + 1);
-        indent_ = 0;
-        return;
-    }
+    const std::string_view rest = lines_.peek_line(0, gap_most);
+    if (!rest.ends_with('\n') || !json_trimmed(rest).empty()) return;
+    lines_.take(rest.size());
+    begin_line();
 }
 
 Found JsonRecords::record_in(std::string_view text) {
+    if (text.size() > lines_.line_bytes_max())
+        return refuse("record over " + std::to_string(lines_.line_bytes_max()) + " bytes");
+    if (is_from_cqlsh_ && text.find('\\') != std::string_view::npos)
+        return refuse("row in which cqlsh has doubled the backslashes: use dsbulk unload -c json instead");
     Found out = record_of(text, key_field_, ttl_field_, more_);
     met_record_ = met_record_ || out.kind == Found::Kind::record;
     met_ttl_ = met_ttl_ || out.has_ttl;
+    met_long_ttl_ = met_long_ttl_ || out.has_long_ttl;
     for (const std::string& name : out.unused)
         if (name == "ttl" ? ttl_field_.empty() && more_.expires.empty() : unused_.size() < names_most)
             unused_.insert(name.substr(0, name_bytes_most));
@@ -78,65 +94,54 @@ std::string JsonRecords::remark() const {
         out = "no object has the member " + escape(ttl_field_) + ", so --ttl-field had no effect";
     if (!more_.expires.empty() && met_record_ && !met_ttl_)
         out = "no object has the member " + escape(more_.expires) + ", so --expires-field had no effect";
+    if (met_long_ttl_)
+        out = "some TTLs exceed 30 years: if " + escape(ttl_field_) +
+              " is a time in seconds since 1970, use --expires-field";
     if (!others.empty())
         out += (out.empty() ? "" : "; ") + std::string("members other than the key and value were not stored: ") +
                others + " (use --key-field key to store whole objects)";
     return out;
 }
 
-/// Reads input that does not begin with '{': one element inside an array, and otherwise a whole line.
-Found JsonRecords::read_other() {
-    if (in_array_) return read_object();
-    Line line;
-    if (!lines_.next(line)) return {};
-    indent_ = 0;
-    if (line.too_long) return refuse(over(lines_));
-    return record_in(line.content());
+/// `extent` is what was scanned of the value, and is empty for text outside an array that does not begin with a brace.
+Found JsonRecords::refuse_damaged(const JsonExtent& extent) {
+    const std::uint64_t line = lines_.number();
+    Found out = extent.is_complete ? refuse("not valid JSON", "unexpected text after the end of the value")
+                : extent.bytes > 0 ? record_in(lines_.ahead().substr(0, extent.bytes))
+                                   : record_in(lines_.peek_line(0));
+    if (extent.is_complete && place_.shares_line && lines_.ahead().front() == '{' &&
+        lines_.peek_line(0, extent.bytes).back() == '}') {
+        // What follows on the line may be the rest of this object, or another one that has lost its opening brace.
+        lines_.take(extent.bytes);
+        return out;
+    }
+    const JsonDoubt doubt = skip_damaged_json(lines_, place_);
+    doubt_ = {std::max(doubt_.line, doubt.line), std::max(doubt_.end_offset, doubt.end_offset),
+              std::min(doubt_.indent, doubt.indent)};
+    awaits_bracket_ = false;
+    if (lines_.number() > line)
+        out.refusal.detail +=
+            (out.refusal.detail.empty() ? "" : ", ") + ("up to line " + std::to_string(lines_.number()));
+    return out;
 }
 
-/// Skips a malformed object, up to the next line that may begin another one. Lines that are indented more deeply belong
-/// to the malformed object. Returns whether the skipped rest of its first line contained a further object.
-bool JsonRecords::skip_broken(std::string_view text, std::size_t indent) {
-    const auto first = text.find('\n');
-    bool more = false;
-    Line line;
-    if (first != std::string_view::npos) {
-        lines_.give_back(text.substr(first + 1));
-    } else if (lines_.next(line)) {
-        more = line.content().find('{') != std::string_view::npos;
-    }
-    while (lines_.next(line)) {
-        const std::string_view content = line.content();
-        const std::size_t blanks = indent_of(content);
-        if (line.too_long || blanks == content.size() || blanks > indent || content[blanks] == '}') continue;
-        lines_.give_back(line.text);
-        break;
-    }
-    indent_ = 0;
-    return more;
-}
-
-Found JsonRecords::read_object() {
-    JsonScan scan;
-    std::string text;
-    bool too_long = false;
-    const std::size_t indent = indent_;
-    while (scan.state() == JsonScan::State::more) {
-        const std::string_view rest = lines_.ahead();
-        if (rest.empty()) break;
-        const std::size_t piece = scan.consume(rest);
-        too_long = too_long || text.size() + piece > lines_.line_bytes_max();
-        if (!too_long) text += rest.substr(0, piece);
-        lines_.take(piece);
-        indent_ += piece;
-    }
-    const bool whole = scan.state() == JsonScan::State::done;
-    Found out = too_long ? refuse(over(lines_)) : record_in(text);
-    if (whole) {
-        skip_line_end();
-    } else if (skip_broken(too_long ? std::string_view() : std::string_view(text), indent)) {
-        out.refusal.reason += "; the rest of the line was skipped";
-    }
+Found JsonRecords::read_value() {
+    const std::uint64_t line = lines_.number();
+    const bool is_doubtful =
+        line == doubt_.line || lines_.offset() < doubt_.end_offset || place_.indent > doubt_.indent;
+    const JsonExtent extent =
+        place_.in_array || lines_.ahead().front() == '{' ? peek_json_value(lines_, 0) : JsonExtent{};
+    const bool is_whole = extent.is_complete && !ends_too_early(lines_, extent.bytes, place_);
+    Found out = !is_whole     ? refuse_damaged(extent)
+                : is_doubtful ? refuse("object that may be part of an earlier malformed record")
+                              : record_in(lines_.ahead().substr(0, extent.bytes));
+    place_.shares_line = true;
+    is_first_on_line_ = false;
+    if (!is_whole) return out;
+    lines_.take(extent.bytes);
+    if (out.kind == Found::Kind::record) doubt_ = {};
+    place_.met_long_record = place_.met_long_record || (out.kind == Found::Kind::record && lines_.number() > line);
+    skip_line_end();
     return out;
 }
 
@@ -144,7 +149,11 @@ Found JsonRecords::next() {
     Found out;
     const bool more = skip_between();
     const std::uint64_t line = lines_.number();
-    if (more) out = lines_.ahead().front() == '{' ? read_object() : read_other();
+    if (more) {
+        out = read_value();
+    } else if (std::exchange(awaits_bracket_, false)) {
+        out = refuse("the array has no closing bracket, so the file may be truncated");
+    }
     if (!lines_.trouble().empty()) out = Found();
     out.line = line;
     out.end_offset = lines_.offset();

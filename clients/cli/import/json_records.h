@@ -1,12 +1,13 @@
 // Reads JSON objects: one per line, spread over several lines, or in one array. An object is either {"key": ...,
 // "value": ...}, as `ashlar export` writes it, or with --key-field any object, whose text becomes the value.
 //
-// A malformed object is refused, and reading continues at the next line that may begin an object.
+// A malformed object is refused, and json_damage.h decides where reading continues.
 #pragma once
 
 #include <set>
 #include <string>
 
+#include "import/json_damage.h"
 #include "import/lines.h"
 #include "import/more_fields.h"
 #include "import/record.h"
@@ -24,20 +25,25 @@ public:
 private:
     /// Skips white space, commas and the enclosing array's brackets. Returns false at the end of the input.
     bool skip_between();
+    bool opens_array();
     /// Reads one JSON value, and returns its record or the reason for refusing it.
-    Found read_object();
-    Found read_other();
+    Found read_value();
+    Found refuse_damaged(const JsonExtent& extent);
     Found record_in(std::string_view text);
     void skip_line_end();
-    bool skip_broken(std::string_view text, std::size_t indent);
+    void begin_line();
 
     Lines& lines_;
     std::string key_field_, ttl_field_;
     MoreFields more_;
     std::set<std::string> unused_;  ///< The names of ignored members, possibly truncated.
-    std::size_t indent_ = 0;        ///< The column at which the next value begins.
-    bool begun_ = false, in_array_ = false;
-    bool met_record_ = false, met_ttl_ = false;
+    JsonPlace place_;
+    JsonDoubt doubt_;
+    bool is_first_on_line_ = true;
+    bool begun_ = false;
+    bool awaits_bracket_ = false;  ///< An array is open, and no damaged record can have hidden its end.
+    bool is_from_cqlsh_ = false;
+    bool met_record_ = false, met_ttl_ = false, met_long_ttl_ = false;
 };
 
 }  // namespace ashlar::cli::import

@@ -5,9 +5,6 @@
 namespace ashlar::cli::import {
 namespace {
 
-/// The maximum nesting depth. It exceeds the JSON parser's limit, so a deeper value would be refused anyway.
-constexpr std::size_t depth_most = 64;
-
 bool is_blank(char c) {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
@@ -81,7 +78,7 @@ void JsonScan::consume_char(char c) {
     } else if (c == '{' || c == '[') {
         begin_value();
         open_.push_back(c);
-        if (open_.size() > depth_most) state_ = State::broken;
+        if (open_.size() > json_depth_max) state_ = State::broken;
         wants_ = c == '{' ? Wants::name_or_end : Wants::value_or_end;
     } else if (c == '}' || c == ']') {
         const bool fits = !open_.empty() && (open_.back() == '{') == (c == '}');

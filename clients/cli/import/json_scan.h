@@ -12,6 +12,10 @@
 
 namespace ashlar::cli::import {
 
+/// The limit on nesting for both the scanner and the parser, which turns hostile input into an error instead of a stack
+/// overflow. DynamoDB allows 32 levels, each of which takes two in its export.
+inline constexpr std::size_t json_depth_max = 72;
+
 class JsonScan {
 public:
     enum class State { more, done, broken };

@@ -60,11 +60,18 @@ void Lines::take(std::size_t bytes) {
     offset_ += bytes;
 }
 
-void Lines::give_back(std::string_view bytes) {
-    number_ -= static_cast<std::uint64_t>(std::count(bytes.begin(), bytes.end(), '\n'));
-    offset_ -= bytes.size();
-    block_.replace(0, at_, bytes);
-    at_ = 0;
+std::string_view Lines::peek_line(std::size_t at, std::size_t most) {
+    for (std::size_t searched = 0;;) {
+        const std::string_view all = ahead(at + searched + 1);
+        const std::string_view line = all.substr(std::min(at, all.size()), most);
+        if (const auto end = line.find('\n', searched); end != std::string_view::npos) return line.substr(0, end + 1);
+        if (line.size() == most || line.size() == searched) return line;
+        searched = line.size();
+    }
+}
+
+std::size_t Lines::peek_bytes_max() const {
+    return std::clamp<std::size_t>(line_bytes_max_, 16 * 1024 * 1024, SIZE_MAX / 2);
 }
 
 bool Lines::next(Line& line) {

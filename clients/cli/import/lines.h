@@ -1,8 +1,8 @@
 // Bytes cut into lines, with a bound on each and a count of where we are.
 //
 // The source is a function, so that files, pipes and test texts are alike. A line over the bound is skipped to its
-// end and reported as such; a read error ends the lines and stays in trouble(). What was taken may be given back, for
-// readers that find out late where a record ends.
+// end and reported as such; a read error ends the lines and stays in trouble(). Readers that find out late where a
+// record ends can look ahead.
 #pragma once
 
 #include <cstddef>
@@ -37,8 +37,13 @@ public:
     std::string_view ahead(std::size_t least = 1);
     /// Takes bytes that ahead() showed.
     void take(std::size_t bytes);
-    /// Bytes that were just taken come again.
-    void give_back(std::string_view bytes);
+    /// Returns the line that begins `at` bytes ahead, with its line break, but at most `most` bytes of it. Like the
+    /// result of ahead(), it is valid until the next call that reads.
+    std::string_view peek_line(std::size_t at, std::size_t most);
+    /// A result that exceeds peek_bytes_max() is only the beginning of the line.
+    std::string_view peek_line(std::size_t at) { return peek_line(at, peek_bytes_max() + 1); }
+    /// How far a reader may look ahead for the end of a record, even if that is too large to be stored.
+    std::size_t peek_bytes_max() const;
 
     std::uint64_t offset() const { return offset_; }
     std::uint64_t number() const { return number_; }

@@ -10,8 +10,6 @@ namespace {
 
 /// The year 2001 in seconds and in milliseconds. A number outside these bounds is in some other unit.
 constexpr double expiry_least_s = 1e9, expiry_most_s = 1e12;
-/// A time after the year 2128, such as 9999999999, is a way to say "never", and beyond the longest TTL.
-constexpr double never_s = 5e9;
 constexpr std::size_t shown_bytes = 60;
 
 }  // namespace
@@ -29,7 +27,15 @@ std::optional<Refusal> join_key(const std::vector<std::string>& parts, std::stri
     return std::nullopt;
 }
 
-std::optional<Refusal> set_expiry(std::string_view text, Record& record) {
+void ignore_expiry(Found& found) {
+    found.ignores_expiry = true;
+    for (Value& value : found.record.values) {
+        value.never_expires = true;
+        value.expires_us.reset();
+    }
+}
+
+std::optional<Refusal> set_expiry(std::string_view text, Found& found) {
     if (text.empty()) return std::nullopt;
     double seconds = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seconds);
@@ -40,7 +46,8 @@ std::optional<Refusal> set_expiry(std::string_view text, Record& record) {
         return refusal("the expiry time is not in seconds since 1970, but perhaps in milliseconds");
     if (seconds > 0 && seconds < expiry_least_s)
         return refusal("the expiry time looks like a duration: use --ttl-field for a TTL in seconds");
-    for (Value& value : record.values) {
+    found.ignores_expiry = seconds > never_s;
+    for (Value& value : found.record.values) {
         value.never_expires = seconds <= 0 || seconds > never_s;
         value.expires_us =
             value.never_expires ? std::nullopt : std::optional<std::int64_t>(std::llround(seconds * 1e6));

@@ -168,7 +168,8 @@ Result<Done> Pipeline::judge(Flight& flight, const Which& which, const thrift::M
             out.error_code = item.error_code;
             return out;
         } else if (item.error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) {
-            flight.batch.tally.refuse("refused by the node", example, fault.refusal.reason);
+            flight.batch.tally.refuse("refused by the node", example, fault.refusal.reason,
+                                      flight.batch.records[which[i]].line);
         } else {
             flight.batch.tally.fail(error_name(item.error_code), example, fault.refusal.reason);
         }

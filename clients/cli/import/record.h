@@ -28,6 +28,7 @@ struct Record {
     std::vector<Value> values;  ///< usually one; several are siblings from an export
     /// Where gaps are filled: the causal context of older values that this record replaces. Empty: there are none.
     std::string replaces = {};
+    std::uint64_t line = 0;  ///< Where the record begins in the input, or 0 if that has no lines.
 };
 
 /// Why a record is not stored. Reasons are few and counted; the detail is an example for a person.
@@ -46,6 +47,8 @@ struct Found {
     std::string settings;                  ///< a JSON object, in the first line of an export; else empty
     std::vector<std::string> unused = {};  ///< names of what it also has, and what is not stored
     bool has_ttl = false;                  ///< it has the member that --ttl-field or --expires-field names
+    bool ignores_expiry = false;           ///< Its TTL or expiry time cannot be applied, so it never expires.
+    bool has_long_ttl = false;             ///< Its TTL is so long that it may have been meant as a time.
     bool is_item = false;                  ///< It comes from a DynamoDB export, in which every key is unique.
     std::uint64_t line = 0;                ///< where it begins, counted from 1
     std::uint64_t end_offset = 0;          ///< of the byte behind it

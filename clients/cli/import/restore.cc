@@ -112,7 +112,7 @@ bool Restorer::handle_reply(Batch& batch, Course& course, const KeyReply& reply)
         const std::string example =
             preview(batch.records[course.index].key, example_bytes) + ": " + reply.refusal.detail;
         if (error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST && !needs_new_id(fault)) {
-            batch.tally.refuse("refused by the node", example, fault.refusal.reason);
+            batch.tally.refuse("refused by the node", example, fault.refusal.reason, batch.records[course.index].line);
         } else {
             batch.tally.fail(error_name(error_code), example, fault.refusal.reason);
         }
@@ -159,7 +159,8 @@ Result<Done> Restorer::store(Batch& batch) {
         if (!planned) return planned.failure();
         if (*planned) continue;
         courses[i].at = At::end;
-        batch.tally.refuse(why.reason, preview(batch.records[i].key, example_bytes) + ": " + why.detail);
+        batch.tally.refuse(why.reason, preview(batch.records[i].key, example_bytes) + ": " + why.detail,
+                           "invalid_record", batch.records[i].line);
     }
     Backoff backoff = interruptible_backoff();
     while (true) {

@@ -13,7 +13,7 @@
 namespace ashlar::cli::import {
 namespace {
 
-constexpr std::size_t format_bytes = 4096, text_bytes = 64 * 1024;
+constexpr std::size_t ion_mark_bytes = 8, format_bytes = 4096, text_bytes = 64 * 1024;
 /// By default a record may have 48 MiB plus 24 times the entry size limit. That is enough for the 8 MiB that a key can
 /// have with all its siblings, even if JSON needs six characters for each byte.
 constexpr std::size_t record_bytes_least = 48 * 1024 * 1024;
@@ -30,6 +30,7 @@ Result<std::unique_ptr<SourceText>> SourceText::open(const Import& wanted) {
     if (auto whole = out->input_->check_parts(); !whole) return whole.failure();
     Unpacked bytes = unpacked(out->input_->source());
     if (!bytes.flaw.empty()) return failed("cannot import " + wanted.file + ": " + bytes.flaw);
+    if (is_ion(look_at(bytes.source, ion_mark_bytes))) return ion_export(wanted.file);
     Decoded text = decoded(std::move(bytes.source), wanted.encoding);
     if (!text.flaw.empty()) return misused(text.flaw);
     out->size_ = bytes.packed || text.converted ? 0 : out->input_->size();

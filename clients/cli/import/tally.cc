@@ -4,7 +4,7 @@ namespace ashlar::cli::import {
 namespace {
 
 namespace json = boost::json;
-constexpr std::size_t reasons_max = 50;
+constexpr std::size_t reasons_max = 50, lines_max = 5000;
 
 }  // namespace
 
@@ -14,6 +14,8 @@ void Tally::add(Reasons& into, const std::string& reason, const Reason& more) {
     if (at.count == 0) at.example = more.example;
     at.cause = at.count == 0 || at.cause == more.cause ? more.cause : "several";
     at.count += more.count;
+    for (const std::uint64_t line : more.lines)
+        if (at.lines.size() < lines_max) at.lines.push_back(line);
 }
 
 void Tally::merge(const Tally& other) {
@@ -33,6 +35,7 @@ json::object json_reasons(const Reasons& reasons) {
     for (const auto& [name, reason] : reasons) {
         list.push_back(
             {{"reason", name}, {"count", reason.count}, {"example", reason.example}, {"cause", reason.cause}});
+        if (!reason.lines.empty()) list.back().get_object()["lines"] = json::value_from(reason.lines);
     }
     return {{"count", Tally::total(reasons)}, {"reasons", std::move(list)}};
 }
@@ -54,6 +57,9 @@ Reasons reasons_from(const json::value& value) {
         if (example != nullptr && example->is_string()) reason.example = example->get_string();
         if (const json::value* cause = entry->if_contains("cause"); cause != nullptr && cause->is_string())
             reason.cause = cause->get_string();
+        if (const json::value* lines = entry->if_contains("lines"); lines != nullptr && lines->is_array())
+            for (const json::value& line : lines->get_array())
+                if (line.is_int64()) reason.lines.push_back(static_cast<std::uint64_t>(line.get_int64()));
     }
     return out;
 }

@@ -16,6 +16,7 @@ struct Reason {
     std::string example;
     std::string cause =
         {};  ///< A fixed word for scripts, such as the node's reason, or "several" if the records differ.
+    std::vector<std::uint64_t> lines = {};  ///< Where the records begin in the input. At most 5,000 are listed.
 };
 using Reasons = std::map<std::string, Reason>;
 
@@ -23,8 +24,10 @@ struct Tally {
     std::int64_t stored = 0;
     Reasons refused, failed;
 
-    void refuse(const std::string& reason, const std::string& example, const std::string& cause = "invalid_record") {
-        add(refused, reason, {1, example, cause});
+    /// `line` is 0 if the input has no lines.
+    void refuse(const std::string& reason, const std::string& example, const std::string& cause = "invalid_record",
+                std::uint64_t line = 0) {
+        add(refused, reason, {1, example, cause, std::vector<std::uint64_t>(line == 0 ? 0 : 1, line)});
     }
     void fail(const std::string& reason, const std::string& example, const std::string& cause = "unavailable") {
         add(failed, reason, {1, example, cause});

@@ -41,6 +41,10 @@ TEST(Control, WhatIsNoParagraphIsRefusedAndOthersGoOn) {
               (Texts{"!no Package field", "!not a control paragraph", "c=# a comment\nPackage: c\n"}));
 }
 
+TEST(Control, TwoParagraphsWithoutAnEmptyLineBetweenThemAreRefused) {
+    EXPECT_EQ(read("Package: a\nPackage: b\n\nPackage: c\n"), (Texts{"!not a control paragraph", "c=Package: c\n"}));
+}
+
 TEST(Control, CommentsBetweenParagraphsAreNothing) {
     EXPECT_EQ(read("# about\n# all\n\nPackage: a\n\n# of b\n\nPackage: b\n\n# the end\n"),
               (Texts{"a=Package: a\n", "b=Package: b\n"}));

@@ -88,7 +88,7 @@ TEST(Csv, QuotedFieldsSpanLines) {
 }
 
 TEST(Csv, RowsAndColumnsWithoutContentAreNothing) {
-    EXPECT_EQ(read_csv("key,value,,\na,1,,\n,,,\n\nb,2,,\n"), (Texts{"a=1", "b=2"}));
+    EXPECT_EQ(read_csv("key,value,,\na,1,,\n,,,\n\n  \nb,2,,\n"), (Texts{"a=1", "b=2"}));
     EXPECT_EQ(read_csv("key,value,\na,1,x\n"), (Texts{"!row with a different number of fields than the header"}));
 }
 
@@ -133,6 +133,44 @@ TEST(Csv, AQuoteThatIsNeverClosedCostsItsLine) {
     }
     EXPECT_EQ(read_csv(text, {}, 64), expected);
     EXPECT_EQ(read_csv("key,value\na,\"open\nb,\"two\"\nc,3\n"), (Texts{"!row with broken quotes", "b=two", "c=3"}));
+}
+
+TEST(Csv, TheOtherLinesOfABrokenRowAreNotMistakenForRows) {
+    const std::string broken = "!row with broken quotes";
+    const std::string doubt = "!line that may be part of an earlier row with broken quotes";
+    EXPECT_EQ(read_csv("key,value\na,\"say \"hi\nfirst, second\nthird, last\"\nb,2\n"),
+              (Texts{broken, doubt, doubt, "b=2"}));
+    // The stray quote is closed by one that opens a later field.
+    EXPECT_EQ(read_csv("key,value\na,\"open\nb,2\nc,\",x\"\nd,4\n"), (Texts{broken, doubt, doubt, "d=4"}));
+}
+
+TEST(Csv, AnEscapeNeverDropsTheBackslashBeforeALetter) {
+    const CsvColumns escaped{"", "", 0, 0, false, true};
+    EXPECT_EQ(read_csv("key,value\na,C:\\new\nb,\"x,\\ty\"\n", escaped), (Texts{"a=C:\\new", "b=x,\\ty"}));
+    EXPECT_EQ(read_csv("key,value\na,x\\\\y\nb,it\\'s\\, \\\"z\n", escaped), (Texts{"a=x\\y", "b=it's, \"z"}));
+    // The second row shows that only quoted fields have escapes.
+    EXPECT_EQ(read_csv("key,value\na,x\\\\y\nb\\,2\n", escaped), (Texts{"a=x\\\\y", "b\\=2"}));
+}
+
+TEST(Csv, AFewRowsWithEscapedQuotesCostOnlyTheRowsThatDependOnEscapes) {
+    std::string text = "key,value\nboth,\"x\\\\y\"\nquote,\"a \\\"b\\\"\nc, d\"\npath,C:\\temp\n";
+    for (int i = 0; i < 20; ++i) text += "k,v\n";
+    const Texts found = read_csv(text);
+    ASSERT_EQ(found.size(), 23u);
+    EXPECT_NE(found[0].find("--escape backslash"), std::string::npos);
+    EXPECT_EQ(found[1], found[0]);
+    EXPECT_EQ(found[2], "path=C:\\temp");
+    EXPECT_EQ(read_csv(text, {"", "", 0, 0, false, false})[0], "both=x\\\\y");
+}
+
+TEST(Csv, RepeatedHeadersAndShortRowsAreReported) {
+    Lines lines(text_source("key,value,n\na,1,\nkey,value,n\nb,2\n\xEF\xBB\xBFkey,value,n\nkey,3,\n"), 4096);
+    CsvRows reader(lines, {"key", "value"});
+    ASSERT_FALSE(reader.open());
+    EXPECT_EQ(all_found(reader), (Texts{"a=1", "b=2", "key=3"}));
+    EXPECT_EQ(reader.remark(),
+              "repetitions of the header that were skipped: 2, the first on line 3; "
+              "rows whose missing last fields were taken to be empty: 1, the first on line 4");
 }
 
 TEST(Csv, ARowOverTheBoundIsSkippedWhole) {

@@ -22,7 +22,7 @@ State example() {
     out.place = {"ring", "t", {"a1", "b2"}, 7};
     out.tally.stored = 10;
     out.tally.refuse("too large", "key \x01");
-    out.tally.refuse("too large", "another");
+    out.tally.refuse("too large", "another", "entry_too_large", 7);
     return out;
 }
 
@@ -37,6 +37,7 @@ TEST(ImportState, ComesBackAsItWas) {
     EXPECT_EQ(back->tally.stored, 10);
     EXPECT_EQ(back->tally.refused.at("too large").count, 2);
     EXPECT_EQ(back->tally.refused.at("too large").example, "key \x01");
+    EXPECT_EQ(back->tally.refused.at("too large").lines, std::vector<std::uint64_t>{7});
 }
 
 TEST(ImportState, ADamagedOneIsNone) {

@@ -77,6 +77,7 @@ TEST(JsonRecords, ReportsJsonFieldsThatWereNotStored) {
               "(use --key-field key to store whole objects)");
     EXPECT_TRUE(remark(more, "", "").starts_with("the member ttl was ignored: use --ttl-field ttl to apply it"));
     EXPECT_EQ(remark(R"({"key":"a","owner":"x"})", "key", ""), "");
+    EXPECT_NE(remark(R"({"key":"a","value":"1","expires":60})", "", "").find("not stored: expires"), std::string::npos);
     EXPECT_EQ(remark(R"({"key":"a","value":"1","expires":"never","table":{"name":"t"}})", "", ""), "");
 }
 
@@ -125,7 +126,53 @@ TEST(JsonRecords, AMalformedObjectDoesNotAffectLaterRecords) {
     EXPECT_EQ(read_json("[\n  {\n    \"id\": 1,,\n    \"in\":\n    {\"id\": 9}\n  },\n  {\"id\": 2}\n]\n", "id"),
               (Texts{"!not valid JSON", "2={\"id\": 2}"}));
     EXPECT_EQ(read_json("[{\"id\":1},{\"id\":},{\"id\":3}]\n", "id"),
-              (Texts{"1={\"id\":1}", "!not valid JSON; the rest of the line was skipped"}));
+              (Texts{"1={\"id\":1}", "!not valid JSON", "3={\"id\":3}"}));
+}
+
+TEST(JsonRecords, AnObjectThatMayBePartOfAMalformedRecordIsRefused) {
+    const std::string doubt = "!object that may be part of an earlier malformed record";
+    // The program that appended the first record was killed.
+    EXPECT_EQ(read_json("{\"id\":1,\"v\":\"a{\"id\":2}\n{\"id\":3}\n", "id"),
+              (Texts{"!not valid JSON", doubt, "3={\"id\":3}"}));
+    EXPECT_EQ(read_json(R"([{"id":1,"in":[{"id":8},{"id":2},{"id":3}])", "id"),
+              (Texts{"!not valid JSON", doubt, doubt}));
+}
+
+TEST(JsonRecords, TheObjectsInAListOfAnUnindentedMalformedRecordAreNotStored) {
+    const Texts found = read_json("{\n\"id\": 1,,\n\"in\": [\n{\n\"id\": 9\n}\n]\n}\n{\n\"id\": 2\n}\n", "id");
+    EXPECT_EQ(found.back(), "2={\"id\":2}");
+    EXPECT_EQ(std::ranges::count_if(found, [](const std::string& one) { return !one.starts_with('!'); }), 1);
+}
+
+TEST(JsonRecords, TextAroundAnObjectIsNotMistakenForFurtherRecords) {
+    for (const std::string line : {R"(// {"id":1})", R"({"id":1,"v":"{"id":9}"})", R"({"id":1},"v":2})",
+                                   R"({"id":1,,"in":[{"id":8},{"id":9}]})", R"({"id":1,"in":[{"id":8},{"id":9})"})
+        EXPECT_EQ(read_json(line + "\n{\"id\":2}\n", "id"), (Texts{"!not valid JSON", "2={\"id\":2}"})) << line;
+}
+
+TEST(JsonRecords, ReadsFilesThatWereConcatenated) {
+    EXPECT_EQ(read_json("[{\"id\":1}]\n\xEF\xBB\xBF[\n {\"id\":2}\n][{\"id\":3}]", "id"),
+              (Texts{"1={\"id\":1}", "2={\"id\":2}", "3={\"id\":3}"}));
+}
+
+TEST(JsonRecords, AnArrayThatEndsBetweenTwoRecordsIsReported) {
+    EXPECT_EQ(read_json("[{\"id\":1},\n", "id"),
+              (Texts{"1={\"id\":1}", "!the array has no closing bracket, so the file may be truncated"}));
+}
+
+TEST(JsonRecords, AnIntegerOfAnySizeCanBeTheKey) {
+    const std::string digits = "-123456789012345678901234567890", object = "{\"id\":" + digits + "}";
+    EXPECT_EQ(read_json(object, "id"), Texts{digits + "=" + object});
+}
+
+TEST(JsonRecords, ReadsADynamoDbItemWithAll32Levels) {
+    std::string typed = R"({"SS":["x"]})", plain = R"(["x"])";
+    for (int level = 0; level < 32; ++level) {
+        typed = R"({"M":{"a":)" + typed + "}}";
+        plain = R"({"a":)" + plain + "}";
+    }
+    EXPECT_EQ(read_json(R"({"Item":{"id":{"S":"k"},"a":)" + typed + "}}\n", "id"),
+              Texts{R"(k={"id":"k","a":)" + plain + "}"});
 }
 
 TEST(JsonRecords, DeeplyNestedOversizedAndNonUtf8RecordsAreRejected) {

@@ -71,23 +71,18 @@ TEST(Lines, AFailingReadEndsThemWithAReason) {
     EXPECT_FALSE(lines.trouble().empty());
 }
 
-TEST(Lines, WhatIsGivenBackComesAgain) {
-    for (std::size_t piece : {1, 5, 100}) {
-        Lines lines(text_source("one\ntwo\nthree\n", piece), 100);
+TEST(Lines, PeekingAtALineDoesNotTakeIt) {
+    for (std::size_t piece : {1u, 3u, 100u}) {
+        Lines lines(text_source("one\ntwo\nthree", piece), 100);
+        lines.take(lines.peek_line(0, 1).size());
+        EXPECT_EQ(lines.peek_line(3), "two\n");
+        EXPECT_EQ(lines.peek_line(7, 2), "th");
+        EXPECT_EQ(lines.peek_line(7), "three");
+        EXPECT_EQ(lines.peek_line(20), "");
         Line line;
         ASSERT_TRUE(lines.next(line));
-        ASSERT_TRUE(lines.next(line));
-        lines.give_back("ne\ntwo\n");
-        EXPECT_EQ(lines.offset(), 1u);
-        EXPECT_EQ(lines.number(), 1u);
-        EXPECT_EQ(lines.ahead(6).substr(0, 6), "ne\ntwo");
-        lines.take(3);
-        ASSERT_TRUE(lines.next(line));
-        EXPECT_EQ(line.text, "two\n");
-        EXPECT_EQ(line.number, 2u);
-        ASSERT_TRUE(lines.next(line));
-        EXPECT_EQ(line.text, "three\n");
-        EXPECT_EQ(line.end_offset, 14u);
+        EXPECT_EQ(line.text, "ne\n");
+        EXPECT_EQ(line.number, 1u);
     }
 }
 

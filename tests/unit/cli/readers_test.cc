@@ -59,7 +59,8 @@ Texts read_all(const Form& form, const std::string& text, std::size_t piece) {
         if (found.kind == Found::Kind::record) {
             EXPECT_LE(found.record.values.front().bytes.size(), bound);
         }
-        EXPECT_GT(found.end_offset, offset) << form.name << ": each takes something: " << text;
+        // Only a missing bracket at the end is refused without taking anything.
+        EXPECT_TRUE(found.end_offset > offset || offset == text.size()) << form.name << ": " << text;
         EXPECT_EQ(found.end_offset, lines.offset());
         offset = found.end_offset;
         out.push_back(text_of(found));

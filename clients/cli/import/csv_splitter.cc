@@ -1,0 +1,158 @@
+#include "import/csv_splitter.h"
+
+#include <algorithm>
+
+namespace ashlar::cli::import {
+namespace {
+
+using Escapes = CsvRow::Escapes;
+
+/// How far the search for the end of a broken row goes, and how many ordinary rows in succession end it earlier.
+constexpr std::size_t broken_row_bytes_max = 64 * 1024, ordinary_rows_enough = 3;
+
+constexpr const char* escape_advice =
+    "use --escape backslash if a backslash escapes a quote in this file, or --escape none if it does not";
+
+}  // namespace
+
+CsvSplitter::Span CsvSplitter::parse(std::size_t at, Escapes escapes) {
+    Span out{CsvRow(delimiter_, blanks_between_, escapes)};
+    do {
+        const std::string_view line = lines_.peek_line(at + out.bytes);
+        if (out.bytes == 0) out.first_line_bytes = line.size();
+        out.bytes += line.size();
+        if (line.empty() || out.bytes > lines_.peek_bytes_max()) break;
+        out.has_backslash = out.has_backslash || line.find('\\') != std::string_view::npos;
+        out.row.consume_line(line);
+    } while (out.row.open());
+    return out;
+}
+
+/// Some programs escape every field. Others, such as dsbulk, escape only quoted fields, and write C:\temp\ as it is.
+/// Most rows make sense in only one of these ways, and such a row settles the matter for those that fit both.
+CsvSplitter::Span CsvSplitter::parse_with_escapes(std::size_t at) {
+    Span everywhere = parse(at, Escapes::everywhere);
+    if (!everywhere.has_backslash) return everywhere;
+    Span in_quotes = parse(at, Escapes::in_quotes);
+    const bool everywhere_fits = fits(everywhere.row) && !everywhere.row.has_unquoted_backslash();
+    const bool in_quotes_fits = fits(in_quotes.row) && !in_quotes.row.has_unquoted_quote();
+    if (in_quotes_fits && !everywhere_fits) escapes_only_in_quotes_ = true;
+    return std::move(escapes_only_in_quotes_ && (!in_quotes.row.has_unquoted_quote() || !everywhere_fits) ? in_quotes
+                                                                                                          : everywhere);
+}
+
+/// Unless the user has decided, a backslash is an ordinary character. But once a row has shown that the file may have
+/// escapes, a row whose contents depend on that is refused.
+CsvSplitter::Span CsvSplitter::interpret(std::size_t at) {
+    if (has_escapes_.value_or(false)) return parse_with_escapes(at);
+    Span plain = parse(at, Escapes::none);
+    const bool is_valid = plain.row.is_complete() && !is_too_wide(plain.row);
+    if (has_escapes_.has_value() || !plain.has_backslash || (is_valid && escaped_rows_ == 0)) return plain;
+    Span escaped = parse_with_escapes(at);
+    if (!fits(escaped.row) || escaped.row.has_unquoted_quote() || escaped.row.fields() == plain.row.fields())
+        return plain;
+    if (!is_valid) ++escaped_rows_;
+    escaped.refusal = {std::string("row that seems to have escapes: ") + escape_advice, ""};
+    return escaped;
+}
+
+CsvRow CsvSplitter::parse_line(std::string_view line) const {
+    CsvRow row(delimiter_, blanks_between_, has_escapes_.value_or(false) ? Escapes::in_quotes : Escapes::none);
+    row.consume_line(line);
+    return row;
+}
+
+bool CsvSplitter::is_too_wide(const CsvRow& row) const {
+    return columns_ > 0 && row.filled_fields() > columns_;
+}
+
+bool CsvSplitter::fits(const CsvRow& row) const {
+    return row.is_complete() && row.fields().size() >= columns_ && !is_too_wide(row);
+}
+
+/// Two stray quotes can join the rows between them into one, which then usually has the wrong number of fields or a
+/// leftover quote.
+bool CsvSplitter::may_have_swallowed_rows(const Span& span) {
+    if (columns_ == 0 || span.bytes == span.first_line_bytes || (fits(span.row) && !span.row.has_unquoted_quote()))
+        return false;
+    if (is_too_wide(span.row) || (span.row.fields().size() == 1 && columns_ > 1)) return true;
+    for (std::size_t at = span.first_line_bytes; at < span.bytes;) {
+        const std::string_view line = lines_.peek_line(at);
+        if (fits(parse_line(line))) return true;
+        at += line.size();
+    }
+    return false;
+}
+
+/// Call this after the first line of a broken row. Returns the size of the following lines that may belong to that row:
+/// those up to a closing quote that has no opening one, and then those that do not look like the other rows.
+std::size_t CsvSplitter::rest_of_broken_row() {
+    std::size_t end = 0;
+    for (std::size_t at = 0, ordinary = 0; at < broken_row_bytes_max && ordinary < ordinary_rows_enough;) {
+        const std::string_view line = lines_.peek_line(at, broken_row_bytes_max);
+        if (line.empty()) break;
+        const CsvRow row = parse_line(line);
+        const auto ends_with_quote = [](const std::string& field) { return field.ends_with('"'); };
+        const bool closes =
+            (row.has_unquoted_quote() && std::ranges::any_of(row.fields(), ends_with_quote)) ||
+            (!row.is_complete() && line.starts_with('"') && parse_line(line.substr(1)).fields().front().empty());
+        if (!closes && !row.has_unquoted_quote() && line.find('"') != std::string_view::npos) break;
+        const bool is_ordinary = !closes && (fits(row) || (met_short_row_ && row.fields().size() > 1));
+        if (closes || (!is_ordinary && at == end)) end = at + line.size();
+        ordinary = is_ordinary ? ordinary + 1 : 0;
+        at += line.size();
+    }
+    return end;
+}
+
+std::optional<std::string> CsvSplitter::expect_columns(std::size_t count, std::size_t sample_bytes) {
+    columns_ = count;
+    std::size_t rows = 0;
+    for (std::size_t at = 0; at < sample_bytes && lines_.ahead(at + 1).size() > at; ++rows) {
+        const Span span = interpret(at);
+        at += span.row.is_complete() ? span.bytes : span.first_line_bytes;
+    }
+    // A few such rows may just be damaged, and are refused one by one.
+    if (escaped_rows_ * 10 <= rows) return std::nullopt;
+    return std::string("quotes seem to be escaped with backslashes: ") + escape_advice;
+}
+
+/// Returns nothing for a row without content, which spreadsheets save.
+std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
+    Piece out{lines_.number()};
+    Line line;
+    if (lines_.offset() < doubtful_end_) {
+        if (!lines_.next(line) || line.content().empty()) return std::nullopt;
+        out.refusal = {"line that may be part of an earlier row with broken quotes", ""};
+        return out;
+    }
+    Span span = interpret(0);
+    const auto too_long = [this] {
+        return Refusal{"row over " + std::to_string(lines_.line_bytes_max()) + " bytes", ""};
+    };
+    const bool is_whole = span.row.is_complete() && span.bytes <= lines_.peek_bytes_max();
+    if (!is_whole || may_have_swallowed_rows(span)) {
+        lines_.next(line);
+        doubtful_end_ = lines_.offset() + (is_whole ? span.bytes - span.first_line_bytes : rest_of_broken_row());
+        const char* detail = span.row.broken() ? "text after a closing quote" : "unterminated quoted field";
+        out.refusal = line.too_long ? too_long() : Refusal{"row with broken quotes", detail};
+        return out;
+    }
+    lines_.take(span.bytes);
+    out.refusal = span.bytes > lines_.line_bytes_max() ? too_long() : span.refusal;
+    if (out.refusal) return out;
+    const bool is_blank = columns_ > 1 && span.row.fields().size() == 1 &&
+                          span.row.fields()[0].find_first_not_of(" \t") == std::string::npos;
+    if (is_blank || span.row.filled_fields() == 0) return std::nullopt;
+    out.fields = std::move(span.row).fields();
+    met_short_row_ = met_short_row_ || (out.fields.size() > 1 && out.fields.size() < columns_);
+    return out;
+}
+
+std::optional<CsvSplitter::Piece> CsvSplitter::next() {
+    while (!lines_.ahead().empty())
+        if (auto piece = take_row()) return piece;
+    return std::nullopt;
+}
+
+}  // namespace ashlar::cli::import

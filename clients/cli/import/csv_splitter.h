@@ -1,0 +1,68 @@
+// Splits CSV text into rows, and decides what a backslash means and which lines belong to a damaged row.
+//
+// Every line that is not empty ends up in a row or in a refusal. If a stray quote leaves it open whether a line is a
+// row or a part of another row's text, that line gets a refusal of its own. It is thus neither stored nor overlooked.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "import/csv_row.h"
+#include "import/lines.h"
+#include "import/record.h"
+
+namespace ashlar::cli::import {
+
+class CsvSplitter {
+public:
+    struct Piece {
+        std::uint64_t line = 0;
+        std::vector<std::string> fields = {};
+        std::optional<Refusal> refusal = {};
+    };
+
+    /// `has_escapes` says whether a backslash is an escape character, and is empty if the user has not said.
+    CsvSplitter(Lines& lines, char delimiter, bool blanks_between, std::optional<bool> has_escapes)
+        : lines_(lines), delimiter_(delimiter), blanks_between_(blanks_between), has_escapes_(has_escapes) {}
+
+    /// Call this after the header, with its number of columns. It examines the first rows, and returns an error
+    /// message if so many of them need escapes that the user has to decide about them.
+    std::optional<std::string> expect_columns(std::size_t count, std::size_t sample_bytes);
+    /// Returns the next row that has any content, or nothing at the end of the input.
+    std::optional<Piece> next();
+    /// Whether the user or a row has shown that the file has escapes.
+    bool has_escapes() const { return has_escapes_.value_or(escaped_rows_ > 0); }
+
+private:
+    /// A row that lies ahead in the input.
+    struct Span {
+        CsvRow row;
+        std::size_t bytes = 0;
+        std::size_t first_line_bytes = 0;
+        bool has_backslash = false;
+        std::optional<Refusal> refusal = {};
+    };
+
+    Span parse(std::size_t at, CsvRow::Escapes escapes);
+    Span parse_with_escapes(std::size_t at);
+    Span interpret(std::size_t at);
+    CsvRow parse_line(std::string_view line) const;
+    bool is_too_wide(const CsvRow& row) const;
+    bool fits(const CsvRow& row) const;
+    bool may_have_swallowed_rows(const Span& span);
+    std::size_t rest_of_broken_row();
+    std::optional<Piece> take_row();
+
+    Lines& lines_;
+    char delimiter_;
+    bool blanks_between_;
+    std::optional<bool> has_escapes_;
+    std::size_t columns_ = 0;         ///< This is 0 until the header has been read.
+    std::uint64_t doubtful_end_ = 0;  ///< The lines before this offset may belong to a damaged row.
+    std::size_t escaped_rows_ = 0;    ///< Counts the rows that only escapes make valid.
+    bool escapes_only_in_quotes_ = false;
+    bool met_short_row_ = false;
+};
+
+}  // namespace ashlar::cli::import
