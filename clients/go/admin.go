@@ -48,8 +48,8 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 	switch {
 	case l.cancelled() != nil:
 		return false, l.cancelled()
-	case how.TTL < 0:
-		return false, rejected("the TTL of a table must be a positive duration, or 0 for no expiry, not %v", time.Duration(how.TTL))
+	case how.TTL != 0 && how.TTL < TTL(time.Millisecond):
+		return false, rejected("the TTL of a table must be a duration such as 60 * time.Second, or 0 for no expiry, not %v", time.Duration(how.TTL))
 	case how.TTL > 0 && releasedWithoutExpiry[how.Resolver]:
 		if may, err := s.mayCreateWithTTL(l, name); !may {
 			return false, err

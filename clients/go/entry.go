@@ -52,12 +52,12 @@ type span struct {
 // lastSecond is the TTL for a value whose expiry time passed before it was written. It is the shortest TTL that all nodes accept.
 var lastSecond = span{seconds: 1}
 
-// spanOf rounds a TTL up to a millisecond. A shorter one, which is nearly always a number without its unit, lasts a second.
+// spanOf rounds a TTL up to a millisecond. It rejects a shorter one, which is nearly always a number without its unit.
 func spanOf(name string, ttl time.Duration) (span, error) {
 	if ttl <= 0 {
 		return span{}, rejected("%s must be positive, not %v", name, ttl)
 	} else if ttl < time.Millisecond {
-		return lastSecond, nil
+		return span{}, rejected("%s of %v is less than a millisecond: give it a unit, as in 60 * time.Second", name, ttl)
 	}
 	ms := int64((ttl-1)/time.Millisecond) + 1
 	if ms%1000 == 0 {

@@ -49,11 +49,12 @@ type Lock struct {
 // the order in which they asked for it.
 func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration) (lock *Lock, err error) {
 	defer t.caller.begin(&ctx, "Lock", t.name).end(&err)
+	if ttl > 0 && ttl < time.Millisecond {
+		ttl = time.Second // A lock is renewed, so it works even if the unit of its TTL was forgotten.
+	}
 	lease, err := spanOf("the TTL of a lock", ttl)
 	if err != nil {
 		return nil, err
-	} else if lease == lastSecond {
-		ttl = time.Second
 	}
 	var name [8]byte
 	if _, err := rand.Read(name[:]); err != nil {

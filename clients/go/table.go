@@ -72,8 +72,8 @@ func (t *Table[T]) Name() string { return t.name }
 // TTL is the time to live of a write, such as ashlar.TTL(time.Hour); 0 means no expiry. Without one, Put uses the table's TTL, while Save
 // and Update keep the value's expiry.
 //
-// A TTL is rounded up to a millisecond. One below a millisecond, and a table's default
-// TTL, are always rounded up to whole seconds.
+// A TTL is rounded up to a millisecond. A shorter one, such as a bare 60, is rejected. A table's default TTL is rounded up to whole
+// seconds.
 type TTL time.Duration
 
 // spanOfWrite returns the expiry for a write. It uses the TTL if one is given, and otherwise the expiry time `kept`.

@@ -29,6 +29,25 @@ from ashlar._codec import i64  # noqa: E402
 from ashlar._values import ttl_fields  # noqa: E402
 
 
+class MistakenCalls(unittest.TestCase):
+    def setUp(self):
+        self.table = self.enterContext(ashlar.connect("memory://" + self.id())).table("default", values="text")
+        self.table.put_many({"a": "1", "b": "2"})
+
+    def test_set_with_a_value_names_put(self):
+        for table in self.table, ashlar.aio.connect("memory://set").table("default"):
+            for opener in table, table.map("m"):
+                self.assertRaisesRegex(TypeError, r"put\(key, value\)", opener.set, "k", "v")
+
+    def test_a_single_key_is_not_taken_for_a_list_of_its_characters(self):
+        for call, argument in (self.table.remove_many, "ab"), (self.table.get_many, "ab"), (self.table.put_many, ["ab"]):
+            self.assertRaisesRegex(ashlar.Rejected, "not a single key", call, argument)
+        self.assertEqual([entry.value for entry in self.table.get_many(["a", "b"])], ["1", "2"])
+
+    def test_a_consistency_level_may_be_written_in_any_case(self):
+        self.assertEqual(self.table.get("a", consistency="QUORUM").value, "1")
+
+
 class Expiry(unittest.TestCase):
     """Each case runs on a node and on the in-memory store."""
 

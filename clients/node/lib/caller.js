@@ -11,7 +11,7 @@ const { Limit, Over } = require('./limit.js')
 const { hookFailed, log } = require('./log.js')
 const { Names } = require('./names.js')
 const { LEAST_TRY_MS, Node } = require('./node.js')
-const { LEVELS } = require('./options.js')
+const { LEVELS, standardLevel } = require('./options.js')
 const { GET_FIELDS, isPartial, PARTIAL_READ } = require('./partial-reads.js')
 const { Ring } = require('./ring.js')
 const { Tables } = require('./tables.js')
@@ -66,7 +66,8 @@ const FAR_OPENING_MS = 100
  */
 
 /** @param {Writer} writer @param {Request} request */
-function consistency(writer, { consistency: level, ownersOnly, write }) {
+function consistency(writer, { consistency: given, ownersOnly, write }) {
+  const level = standardLevel(given)
   if (level === undefined && ownersOnly === undefined) return
   writer.struct(api.RequestOptions.consistency)
   if (typeof level === 'number') {

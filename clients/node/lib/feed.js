@@ -5,6 +5,7 @@ const { WAIT_MS } = require('./dedicated.js')
 const { Entry } = require('./entry.js')
 const { Rejected } = require('./errors.js')
 const { crypto } = require('./system.js')
+const { standardLevel } = require('./options.js')
 
 /** @type {unknown[]} */
 const FEED_LEVELS = ['quorum', 'local_quorum']
@@ -18,7 +19,7 @@ const LACKING_MS = 10_000 // how long a feed is read from a node that delivers c
 
 /** @param {Requests} requests @param {Dedicated} dedicated */
 function levelOf(requests, dedicated) {
-  const inherited = requests.options.consistency
+  const inherited = standardLevel(requests.options.consistency)
   return dedicated.options.consistency ?? (FEED_LEVELS.includes(inherited) ? inherited : undefined)
 }
 

@@ -8,6 +8,7 @@ const { AshlarError, CODES, Rejected, Unavailable } = require('./errors.js')
 const { SPARE } = require('./expiry.js')
 const { cancelled } = require('./failure.js')
 const { FEED_LEVELS } = require('./feed.js')
+const { standardLevel } = require('./options.js')
 const { nextTurn } = require('./limit.js')
 const { Cell, now, sawNothing } = require('./memory-cell.js')
 const { MemoryFeed } = require('./memory-feed.js')
@@ -158,7 +159,8 @@ class Place {
   }
 
   /** @param {import('./caller.js').Request} request */
-  checkLevel({ call, table, consistency = 'quorum' }) {
+  checkLevel({ call, table, consistency: given = 'quorum' }) {
+    const consistency = standardLevel(given)
     if (call === 'changes') {
       if (!FEED_LEVELS.includes(consistency)) throw refused('a change feed must be read at quorum or local_quorum')
     } else if (call !== 'scan' && this.tables.get(table)?.resolver === 'serial' && consistency !== 'quorum') {

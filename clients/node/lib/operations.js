@@ -81,6 +81,17 @@ function text(value) {
     CODES.UNSUPPORTED)
 }
 
+/**
+ * Throws if a method that opens a CRDT was given a value, as in table.set('k', 'v'), which would otherwise store nothing.
+ * @param {string} kind
+ * @param {IArguments} given
+ */
+function onlyOpens(kind, given) {
+  if (given.length < 2) return
+  throw new Rejected(`${kind}() opens a CRDT ${kind}, and takes only its name. To store a value, use table.put(key, value), ` +
+    'or a method of the CRDT, such as add() or assign()')
+}
+
 class Merging {
   /**
    * @param {Place} place
@@ -206,21 +217,25 @@ class Register extends Merging {
 class MergingMap extends Merging {
   /** @param {string} field */
   counter(field) {
+    onlyOpens('counter', arguments)
     return new Counter(this.place, [...this.path, field])
   }
 
   /** @param {string} field */
   set(field) {
+    onlyOpens('set', arguments)
     return new MergingSet(this.place, [...this.path, field])
   }
 
   /** @param {string} field */
   register(field) {
+    onlyOpens('register', arguments)
     return new Register(this.place, [...this.path, field])
   }
 
   /** @param {string} field */
   map(field) {
+    onlyOpens('map', arguments)
     return new MergingMap(this.place, [...this.path, field])
   }
 
@@ -239,4 +254,4 @@ class MergingMap extends Merging {
   }
 }
 
-module.exports = { encodeSteps, afterChange, Counter, MergingSet, Register, MergingMap }
+module.exports = { encodeSteps, afterChange, onlyOpens, Counter, MergingSet, Register, MergingMap }

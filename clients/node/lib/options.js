@@ -14,6 +14,13 @@ const LEVELS = new Map([['one', api.LEVEL_ONE], ['two', api.LEVEL_TWO], ['three'
   ['all', api.LEVEL_ALL], ['local_one', api.LEVEL_LOCAL_ONE], ['local_quorum', api.LEVEL_LOCAL_QUORUM],
   ['each_quorum', api.LEVEL_EACH_QUORUM], ['any', api.LEVEL_ANY]])
 
+/**
+ * Returns a consistency level with its name in lower case.
+ * @template T
+ * @param {T} level
+ */
+const standardLevel = level => typeof level === 'string' ? level.toLowerCase() : level
+
 /** The session store's private option of save(), which asks for the higher size limit of a value that was merged from siblings. */
 const IS_MERGED = Symbol('isMerged')
 /** The session store's private option of a table. Every read then has a strict quorum, and a write fails if the read before it does. */
@@ -42,7 +49,7 @@ const OPTIONS = {
 /** @type {{ [name: string]: (value: any) => string | false }} */
 const WRONG = {
   timeout: value => !(value > 0 && value <= TIMEOUT_MOST_MS) && `must be a positive number of milliseconds, at most ${TIMEOUT_MOST_MS}`,
-  consistency: value => !(LEVELS.has(value) || (Number.isInteger(value) && value > 0)) &&
+  consistency: value => !(LEVELS.has(standardLevel(value)) || (Number.isInteger(value) && value > 0)) &&
     `must be a number of replicas or one of ${[...LEVELS.keys()].join(', ')}`,
   ownersOnly: value => typeof value !== 'boolean' && 'must be true or false',
   connections: value => !(Number.isInteger(value) && value > 0) && 'must be a positive integer',
@@ -76,6 +83,11 @@ function inSeconds(options) {
  * @param {keyof typeof OPTIONS} where
  */
 function check(options, where) {
+  // The loop below would ignore a number, a date or a callback, such as the 60 in put(key, value, 60).
+  if (options !== undefined && options !== null && Object.prototype.toString.call(options) !== '[object Object]') {
+    const given = typeof options === 'object' ? options.constructor.name : typeof options
+    throw new Rejected(`the options must be an object, not a value of type ${given}: the ${where} options are ${OPTIONS[where].join(', ')}`)
+  }
   for (const name in options) {
     if (!OPTIONS[where].includes(name)) {
       throw new Rejected(`unknown option ${name}: the ${where} options are ${OPTIONS[where].join(', ')}`)
@@ -85,4 +97,4 @@ function check(options, where) {
   }
 }
 
-module.exports = { IS_MERGED, LEVELS, OPTIONS, STRICT_READS, check, inSeconds }
+module.exports = { IS_MERGED, LEVELS, OPTIONS, STRICT_READS, check, inSeconds, standardLevel }

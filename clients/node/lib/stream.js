@@ -1,6 +1,7 @@
 // The async iterator of a watch or a change feed.
 
 const { Dedicated } = require('./dedicated.js')
+const { Rejected } = require('./errors.js')
 const { cancelled } = require('./failure.js')
 const { check } = require('./options.js')
 const { events } = require('./system.js')
@@ -19,6 +20,8 @@ function stream(requests, kind, options, source) {
   const stop = new AbortController()
   const signal = options?.signal
   let closed = false
+  // A program that passes a callback never iterates, so it would not see an error from the generator.
+  if (typeof options === 'function') throw new Rejected('this method takes no callback: read its result with `for await`')
 
   async function * run() {
     check(options, kind)

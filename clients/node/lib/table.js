@@ -10,13 +10,13 @@ const { follow } = require('./feed.js')
 const { Increment } = require('./increment.js')
 const { Cursor } = require('./lists.js')
 const { Lock } = require('./lock.js')
-const { afterChange, Counter, encodeSteps, MergingMap, MergingSet, Register } = require('./operations.js')
+const { afterChange, Counter, encodeSteps, MergingMap, MergingSet, onlyOpens, Register } = require('./operations.js')
 const { check, inSeconds } = require('./options.js')
 const { lacksReplicas } = require('./partial-reads.js')
 const { Removal } = require('./removal.js')
 const { PUT, Requests } = require('./requests.js')
 const { stream } = require('./stream.js')
-const { keyBytes } = require('./values.js')
+const { itemsOf, keyBytes } = require('./values.js')
 const { watchGroup, watchKey } = require('./watch.js')
 
 /** @typedef {import('./limit.js').Limit} Limit */
@@ -167,14 +167,14 @@ class Table {
    */
   async removeMany(keys, options) {
     check(options, 'read')
-    const wanted = new Map([...keys].map(key => [keyBytes(key).toString('latin1'), keyBytes(key)]))
+    const wanted = new Map(itemsOf(keys, 'a list of keys').map(key => [keyBytes(key).toString('latin1'), keyBytes(key)]))
     return this.#requests.withHook('removeMany', () => new Removal(this.#requests, options).keys([...wanted.values()]))
   }
 
   /** @param {Iterable<string | Uint8Array>} keys @param {CallOptions} [options] */
   async getMany(keys, options) {
     check(options, 'read')
-    const items = [...keys].map(key => ({ key: keyBytes(key) }))
+    const items = itemsOf(keys, 'a list of keys').map(key => ({ key: keyBytes(key) }))
     return this.#requests.withHook('getMany', () => this.#batches(options).get(items))
   }
 
@@ -184,7 +184,8 @@ class Table {
     check(options, 'write')
     const pairs = Symbol.iterator in entries ? [.../** @type {Iterable<[string, any]>} */ (entries)] : Object.entries(entries)
     // If a key appears several times, its last value wins, as with separate puts.
-    const items = new Map(pairs.map(([key, value]) => {
+    const items = new Map(pairs.map(pair => {
+      const [key, value] = itemsOf(pair, 'a [key, value] pair')
       const bytes = keyBytes(key)
       return [bytes.toString('latin1'), { key: bytes, data: this.#requests.kind.values.encode(value) }]
     }))
@@ -294,21 +295,25 @@ class Table {
 
   /** @param {string | Uint8Array} key */
   counter(key) {
+    onlyOpens('counter', arguments)
     return new Counter(this.#place(key), [])
   }
 
   /** @param {string | Uint8Array} key */
   set(key) {
+    onlyOpens('set', arguments)
     return new MergingSet(this.#place(key), [])
   }
 
   /** @param {string | Uint8Array} key */
   register(key) {
+    onlyOpens('register', arguments)
     return new Register(this.#place(key), [])
   }
 
   /** @param {string | Uint8Array} key */
   map(key) {
+    onlyOpens('map', arguments)
     return new MergingMap(this.#place(key), [])
   }
 }

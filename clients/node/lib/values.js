@@ -70,4 +70,16 @@ function keyBytes(key) {
   throw new Rejected(`a key must be a string or a Uint8Array, not ${typeof key}`)
 }
 
-module.exports = { valuesOf, keyBytes }
+/**
+ * Returns the items of an argument that must be a list. A single key is iterable too, but its characters are not meant.
+ * @template T
+ * @param {Iterable<T>} list
+ * @param {string} wanted
+ * @returns {T[]}
+ */
+function itemsOf(list, wanted) {
+  if (typeof list === 'string' || list instanceof Uint8Array) throw new Rejected(`expected ${wanted}, not a single key`)
+  return [...list]
+}
+
+module.exports = { valuesOf, keyBytes, itemsOf }

@@ -233,3 +233,26 @@ withMockedTimers('an increment that hit its maximum succeeds again after the rep
   tick(1000)
   assert.deepEqual(await count(), { value: 1, expiresInMs: 60_000 })
 })
+
+test('a call that would silently do something else is rejected', async () => {
+  const { table } = await open()
+  await table.putMany({ a: 1, b: 2 })
+  const naming = word => why => why instanceof Rejected && why.message.includes(word)
+  for (const opener of [table, table.map('m')]) {
+    for (const kind of ['set', 'counter', 'register', 'map']) assert.throws(() => opener[kind]('k', 'v'), naming('put(key, value)'))
+  }
+  for (const ttl of [60, new Date(), () => {}]) await assert.rejects(table.put('k', 'v', ttl), naming('ttl'))
+  await assert.rejects(table.register('k').value(1), naming('must be an object'))
+  await assert.rejects(table.removeMany('ab'), naming('a list of keys'))
+  await assert.rejects(table.getMany('ab'), naming('a list of keys'))
+  await assert.rejects(table.putMany(['ab', 'kv']), naming('pair'))
+  assert.throws(() => table.watch('a', () => {}), naming('for await'))
+  assert.deepEqual((await table.getMany(['a', 'b', 'k'])).map(entry => entry.value), [1, 2, undefined])
+})
+
+test('a consistency level may be written in any case', async () => {
+  const { table } = await open('serial', { consistency: 'QUORUM' })
+  await table.put('a', 1)
+  assert.equal((await table.get('a', { consistency: 'Quorum' })).value, 1)
+  await assert.rejects(table.get('a', { consistency: 'ONE' }), { reason: 'quorum_required' })
+})

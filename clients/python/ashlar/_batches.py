@@ -1,14 +1,14 @@
 """Batch calls. A batch is split into parts that fit the node's limits, and only the items that failed are retried."""
 from __future__ import annotations
 
-from typing import Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Set, Tuple, TypeVar, Union
+from typing import Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Set, Tuple, TypeVar, Union
 
 from . import _api as api, _codec as codec
 from ._calls import Calls, is_crowded, is_degraded, reading
 from ._codec import Fields, flag, text
 from ._entry import Entry, key_text
 from ._rules import ELSEWHERE, LATER, NO_QUORUM, OVERWRITE, PARTIAL_READ, READ, WRITE, Limits, Steps, Try, new_id
-from ._values import Key, Quorum, Ttl, key_bytes, ttl_fields
+from ._values import Key, Quorum, Ttl, key_bytes, several, ttl_fields
 from .errors import NO_SPACE, OVERLOADED, UNAVAILABLE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, reason_of_older_node, rejection
 
 V = TypeVar("V")
@@ -114,7 +114,7 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
 
 
 def get_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], quorum: Optional[Quorum]) -> Steps[List[Entry[V]]]:
-    wanted = [(raw, len(raw).to_bytes(4, "big") + raw) for raw in map(key_bytes, keys)]
+    wanted = [(raw, len(raw).to_bytes(4, "big") + raw) for raw in map(key_bytes, several(keys, "a list of keys"))]
     found, failed = yield from parts(calls, MULTI_GET, wanted, calls.limits(timeout, quorum))
     if failed:
         raise summary({wanted[place][0]: why for place, why in failed.items()}, len(wanted))
@@ -135,7 +135,7 @@ def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limit
 
 
 def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], quorum: Optional[Quorum]) -> Steps[None]:
-    pairs: Iterable[Tuple[Key, V]] = items.items() if isinstance(items, Mapping) else items
+    pairs: Iterable[Any] = items.items() if isinstance(items, Mapping) else (several(pair, "a (key, value) pair") for pair in items)
     data = {key_bytes(key): calls.dump(value) for key, value in pairs}
     limits, encoded_ttl = calls.limits(timeout, quorum), ttl_fields(ttl, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
     failed = yield from put_all(calls, data, encoded_ttl, limits, timeout, quorum)
@@ -166,7 +166,7 @@ def put_all(calls: Calls[V], data: Dict[bytes, bytes], encoded_ttl: bytes, limit
 def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], quorum: Optional[Quorum],
                 skips_missing: bool = True) -> Steps[int]:
     """Removes the keys one by one, each with the full timeout, and returns how many existed."""
-    wanted = list(dict.fromkeys(map(key_bytes, keys)))
+    wanted = list(dict.fromkeys(map(key_bytes, several(keys, "a list of keys"))))
     failed: Dict[bytes, AshlarError] = {}
     removed = 0
     for place, key in enumerate(wanted):

@@ -5,11 +5,12 @@ import base64
 import json
 import math
 from datetime import timedelta
-from typing import Any, Callable, Dict, List, NamedTuple, Optional, Protocol, Tuple, Union
+from typing import Any, Callable, Dict, Iterable, List, NamedTuple, Optional, Protocol, Tuple, TypeVar, Union
 
 from . import _api as api, _codec as codec
 from .errors import Rejected
 
+T = TypeVar("T")
 Key = Union[str, bytes]
 Consistency = Union[str, int]
 Ttl = Union[int, float, timedelta]
@@ -31,6 +32,19 @@ def key_bytes(key: Key) -> bytes:
     if isinstance(key, bytes):
         return key
     raise Rejected(f"a key must be str or bytes, not {type(key).__name__}")
+
+
+def several(items: Iterable[T], wanted: str) -> Iterable[T]:
+    """Rejects a single key where a collection is wanted. A key is iterable too, but its characters are not meant."""
+    if isinstance(items, (str, bytes)):
+        raise Rejected(f"expected {wanted}, not a single key")
+    return items
+
+
+def opens_set(unexpected: Tuple[object, ...]) -> None:
+    """Explains the mistake in table.set(key, value), which other stores use to write."""
+    if unexpected:
+        raise TypeError("set() opens a CRDT set, and takes only its name. To store a value, use table.put(key, value)")
 
 
 def seconds_of(given: Ttl) -> float:
@@ -97,8 +111,8 @@ def level(consistency: Optional[Consistency], owners_only: Optional[bool] = None
     if isinstance(consistency, int) and not isinstance(consistency, bool) and consistency > 0:
         return codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, api.LEVEL_COUNT),
                             codec.i32(api.CONSISTENCY_REPLICAS, consistency), strict)
-    if consistency in LEVELS:
-        return codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, LEVELS[str(consistency)]), strict)
+    if isinstance(consistency, str) and consistency.lower() in LEVELS:
+        return codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, LEVELS[consistency.lower()]), strict)
     raise Rejected(f"consistency must be a number of replicas or one of {', '.join(LEVELS)}, not {consistency!r}")
 
 

@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import Any, AsyncIterator, Callable, Generic, Iterable, List, Literal, Mapping, Optional, Tuple, TypeVar, Union, overload
+from typing import Any, AsyncIterator, Callable, Generic, Iterable, List, Literal, Mapping, NoReturn, Optional, Tuple, TypeVar, Union, overload
 
 from . import _admin, _batches, _connect, _increment, _lists
 from ._batches import Items
@@ -18,7 +18,7 @@ from ._locks import Lease, Locking, TaskLock as Lock
 from ._rules import Event, Limits
 from ._streams import Streams
 from ._subscriptions import Source, TaskSubscription as Subscription
-from ._values import Consistency, Data, Key, Module, Quorum, Ttl, step
+from ._values import Consistency, Data, Key, Module, Quorum, Ttl, opens_set, step
 from ._watches import GroupWatch, KeyWatch
 
 V = TypeVar("V")
@@ -95,7 +95,8 @@ class Map(Merging):
     def counter(self, field: str) -> Counter:
         return Counter(self._table, self._key, (*self._path, field), self._gathered)
 
-    def set(self, field: str) -> Set:
+    def set(self, field: str, *unexpected: NoReturn) -> Set:
+        opens_set(unexpected)
         return Set(self._table, self._key, (*self._path, field), self._gathered)
 
     def register(self, field: str) -> "Register[Any]":
@@ -266,7 +267,8 @@ class Table(Generic[V]):
     def counter(self, key: Key) -> Counter:
         return Counter(self, key)
 
-    def set(self, key: Key) -> Set:
+    def set(self, key: Key, *unexpected: NoReturn) -> Set:
+        opens_set(unexpected)
         return Set(self, key)
 
     def register(self, key: Key) -> Register[V]:

@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import contextlib
-from typing import Any, Callable, Generic, Iterable, Iterator, List, Literal, Mapping, Optional, Tuple, TypeVar, Union, overload
+from typing import Any, Callable, Generic, Iterable, Iterator, List, Literal, Mapping, NoReturn, Optional, Tuple, TypeVar, Union, overload
 
 from . import _admin, _batches, _connect, _increment, _lists
 from ._batches import Items
@@ -17,7 +17,7 @@ from ._locks import Lease, Lock
 from ._rules import Event, Limits
 from ._sockets import Pool
 from ._subscriptions import Source, Subscription
-from ._values import Consistency, Data, Key, Module, Quorum, Ttl, key_bytes, step
+from ._values import Consistency, Data, Key, Module, Quorum, Ttl, key_bytes, opens_set, step
 from ._watches import GroupWatch, KeyWatch
 
 V = TypeVar("V")
@@ -94,7 +94,8 @@ class Map(Merging):
     def counter(self, field: str) -> Counter:
         return Counter(self._table, self._key, (*self._path, field), self._gathered)
 
-    def set(self, field: str) -> Set:
+    def set(self, field: str, *unexpected: NoReturn) -> Set:
+        opens_set(unexpected)
         return Set(self._table, self._key, (*self._path, field), self._gathered)
 
     def register(self, field: str) -> "Register[Any]":
@@ -274,7 +275,8 @@ class Table(Generic[V]):
     def counter(self, key: Key) -> Counter:
         return Counter(self, key)
 
-    def set(self, key: Key) -> Set:
+    def set(self, key: Key, *unexpected: NoReturn) -> Set:
+        opens_set(unexpected)
         return Set(self, key)
 
     def register(self, key: Key) -> Register[V]:
