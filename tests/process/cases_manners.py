@@ -200,6 +200,21 @@ class ManualPage(unittest.TestCase):
 
 
 class CommandNames(WithCrdtTable):
+    def test_the_commands_and_options_of_other_stores_lead_to_their_equivalents(self):
+        for typed, instead in {"node add n4": "cluster plan --join", "cluster join n4": "cluster plan --join", "decommission": "cluster plan --leave",
+                               "node remove n4": "cluster plan --leave", "node list": "ashlar status", "truncate t": "table drop",
+                               "table truncate t": "table drop", "keys": "scan --keys-only", "keys *": "scan --keys-only", "expire k 60": "--ttl",
+                               "get k --consistency one": "did you mean --level?", "get k --host db1": "did you mean --endpoints?",
+                               "backup create --to s3://bucket/shop": "--to-command", "backup list --from gs://bucket": "--list-command"}.items():
+            with self.subTest(typed):
+                self.assert_usage_error(*typed.split(), saying=[instead])
+
+    def test_a_consistency_level_may_be_written_in_any_case(self):
+        for line in "put level 1 --level QUORUM", "get level --level One", "table create levels --read ONE --write ALL", "cluster simulate --nodes 3 --level ALL":
+            self.assertEqual(self.cli(*line.split()).returncode, 0, line)
+        described = self.cli.json("table", "describe", "levels")[1]
+        self.assertEqual((described["read"], described["write"]), ("one", "all"))
+
     def test_a_word_that_is_not_a_command_gets_a_suggestion(self):
         for typed, meant in (("gte", "ashlar get"), ("remo", "ashlar remove"), ("stats", "ashlar status"), ("tabel", "ashlar table")):
             self.assert_usage_error(typed, "k", saying=['"%s"' % typed, "did you mean " + meant + "?"])

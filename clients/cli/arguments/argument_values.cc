@@ -1,6 +1,7 @@
 #include "arguments/argument_values.h"
 
 #include <algorithm>
+#include <cctype>
 
 #include "arguments/duration.h"
 #include "ashlar_constants.h"
@@ -15,7 +16,14 @@ constexpr const auto& level_names = kit::Form<Consistency>::names;
 
 }  // namespace
 
-std::optional<std::int32_t> level_of(std::string_view name) {
+std::string level_in_lower_case(std::string_view typed) {
+    std::string out(typed);
+    for (char& sign : out) sign = sign == '-' ? '_' : static_cast<char>(std::tolower(static_cast<unsigned char>(sign)));
+    return out;
+}
+
+std::optional<std::int32_t> level_of(std::string_view typed) {
+    const std::string name = level_in_lower_case(typed);
     if (name.empty()) return std::nullopt;
     for (std::size_t i = 0; i < level_names.size(); ++i) {
         if (level_names[i] == name) return static_cast<std::int32_t>(i);
@@ -64,7 +72,7 @@ std::optional<Failure> finish_consistency(const TypedOptions& typed, thrift::Req
     thrift::Consistency wanted;
     if (!typed.level.empty()) {
         Consistency level;
-        if (!kit::Form<Consistency>::read(typed.level, 0, level))
+        if (!kit::Form<Consistency>::read(level_in_lower_case(typed.level), 0, level))
             return misused("--level " + typed.level + " " + kit::Form<Consistency>::wrong(0));
         wanted.level = static_cast<std::int32_t>(level.level);
         if (level.level == Level::count) wanted.__set_replicas(static_cast<std::int32_t>(level.count));

@@ -24,8 +24,10 @@ struct TypedCommon {
     std::string bundle = {};  ///< the value of ASHLAR_TLS_BUNDLE, which is used if `keys` is empty
 };
 
+/// Returns the standard spelling of a consistency level, such as "local_quorum" for "LOCAL-QUORUM".
+std::string level_in_lower_case(std::string_view typed);
 /// LEVEL_* of a name such as "quorum"; nothing for an unknown one.
-std::optional<std::int32_t> level_of(std::string_view name);
+std::optional<std::int32_t> level_of(std::string_view typed);
 std::string level_name(std::int32_t level, std::int32_t replicas);
 
 std::optional<Failure> finish_common(const TypedCommon& typed, Common& out);

@@ -46,25 +46,57 @@ constexpr std::array<Alias, 18> aliases{{
 }};
 
 struct Elsewhere {
-    std::string_view word, instead;
+    std::string_view words, instead;
+    std::string_view parents = {};  ///< The commands after which the words are recognised too.
 };
 
-/// Commands of other stores that cannot be aliases, because the equivalent here needs different arguments. Typing one
-/// prints an error that suggests the equivalent.
-constexpr std::array<Elsewhere, 12> elsewhere{{
-    {"incr", "ashlar update KEY --increment 1"},
-    {"decr", "ashlar update KEY --increment -1"},
-    {"incrby", "ashlar update KEY --increment N"},
+/// Commands and options of other stores that cannot be aliases, because the equivalent here needs different arguments.
+/// Typing one prints an error that suggests the equivalent.
+constexpr Elsewhere elsewhere[] = {
+    {"incr increment", "ashlar update KEY --increment 1"},
+    {"decr decrement", "ashlar update KEY --increment -1"},
+    {"incrby decrby", "ashlar update KEY --increment N"},
+    {"sadd", "ashlar update KEY --add ELEMENT"},
+    {"srem", "ashlar update KEY --remove ELEMENT"},
+    {"hset", "ashlar update KEY --field NAME --assign VALUE"},
+    {"insert", "ashlar put KEY VALUE"},
     {"setnx", "ashlar put KEY VALUE --if-absent"},
-    {"ping", "ashlar status"},
-    {"info", "ashlar status"},
-    {"nodes", "ashlar status"},
-    {"members", "ashlar status"},
+    {"setex", "ashlar put KEY VALUE --ttl DURATION"},
+    {"expire touch", "ashlar get KEY --touch DURATION, which extends a TTL, or ashlar put KEY VALUE --ttl DURATION"},
+    {"ttl", "ashlar get KEY --json"},
+    {"keys", "ashlar scan --keys-only", "table"},
+    {"count dbsize", "ashlar scan --count", "table"},
+    {"truncate flushdb flushall", "ashlar table drop NAME, and then ashlar table create NAME", "table"},
+    {"ping status info health list nodes members member", "ashlar status", "cluster node"},
+    {"join add add-node meet", "ashlar cluster plan --join NODE", "cluster node"},
+    {"decommission leave remove remove-node", "ashlar cluster plan --leave NODE", "cluster node"},
+    {"removenode force-remove forget", "ashlar cluster plan --dead NODE", "cluster node"},
+    {"replace", "ashlar cluster plan --replace OLD=NEW", "cluster node"},
+    {"rebalance", "ashlar cluster plan balance", "cluster node"},
     {"create", "ashlar table create"},
     {"drop", "ashlar table drop"},
-    {"dump", "ashlar export"},
-    {"restore", "ashlar import"},
-}};
+    {"dump", "ashlar export", "table"},
+    {"snapshot", "ashlar backup create"},
+    {"restore", "ashlar backup restore, or ashlar import for an export"},
+    {"--consistency --consistency-level --cl --quorum", "--level"},
+    {"--host --hosts --endpoint --port --url", "--endpoints"},
+    {"--expire --expires --ex", "--ttl"},
+    {"--nx --if-not-exists", "--if-absent"},
+    {"--replication-factor --rf", "--replicas"},
+    {"--keyspace --bucket", "--table"},
+};
+
+bool has_word(std::string_view words, const std::string& word) {
+    return (" " + std::string(words) + " ").find(" " + word + " ") != std::string::npos;
+}
+
+/// Returns the equivalent of another store's command or option, or an empty string.
+std::string equivalent_of(const std::string& word, const std::string& parent = "ashlar") {
+    for (const Elsewhere& other : elsewhere)
+        if (has_word(other.words, word) && (parent == "ashlar" || has_word(other.parents, parent)))
+            return std::string(other.instead);
+    return {};
+}
 
 /// The options that accept an empty value. For any other option, an empty value probably comes from an unset shell
 /// variable, and accepting it could select another table, all tables or no limit.
@@ -124,7 +156,8 @@ Result<std::vector<std::string>> Words::read(const std::vector<std::string>& typ
     }
     if (help_) out_.emplace_back("--help");
     if (needs_no_verb_ || help_ || verbs_of(*app_).empty()) return out_;
-    return misused("a command is required: " + kit::joined(names_of(*app_)) + ". See " + called(*app_) + " --help");
+    return misused("a command is required: " + kit::joined(names_of(*app_)) + ". See " + called(*app_) + " --help" +
+                   other_meaning());
 }
 
 std::optional<Failure> Words::read_long_option(const std::vector<std::string>& typed, std::size_t& at) {
@@ -220,13 +253,16 @@ std::optional<Failure> Words::read_word(const std::string& word) {
     }
     std::string meant = suggestion_for(wanted, known_of(*app_));
     if (!meant.empty()) meant = called(*app_) + " " + verb_of(*app_, meant);
-    for (const Elsewhere& other : elsewhere)
-        if (app_->get_parent() == nullptr && other.word == wanted) meant = other.instead;
-    // The user may mean the KEYS command of Redis.
-    if (meant.empty() && typed_verb_ == "keys") meant = "ashlar scan --keys-only";
+    if (auto equivalent = equivalent_of(wanted, app_->get_name()); !equivalent.empty()) meant = std::move(equivalent);
     return misused(
         "\"" + word + "\" is not a command of " + called(*app_) + ": " +
-        (meant.empty() ? "the commands are " + kit::joined(names_of(*app_)) : "did you mean " + meant + "?"));
+        (meant.empty() ? "the commands are " + kit::joined(names_of(*app_)) : "did you mean " + meant + "?") +
+        other_meaning());
+}
+
+std::string Words::other_meaning() const {
+    const std::string equivalent = typed_verb_ == app_->get_name() ? "" : equivalent_of(typed_verb_);
+    return equivalent.empty() ? "" : " (or did you mean " + equivalent + "?)";
 }
 
 CLI::Option* Words::find(const std::string& name) const {
@@ -255,7 +291,8 @@ Failure Words::unknown_option(const std::string& name) const {
     for (const CLI::App* app = app_; app != nullptr; app = app->get_parent())
         for (const CLI::Option* option : app->get_options())
             for (const std::string& one : option->get_lnames()) known.push_back("--" + one);
-    const std::string meant = suggestion_for(name, known);
+    const std::string equivalent = equivalent_of(name);
+    const std::string meant = std::ranges::count(known, equivalent) != 0 ? equivalent : suggestion_for(name, known);
     return misused(of + " has no option " + name + ": " +
                    (meant.empty() ? "see " + of + " --help" : "did you mean " + meant + "?"));
 }

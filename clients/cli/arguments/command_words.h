@@ -40,6 +40,8 @@ private:
     /// Records the option, and returns true if it was given before and may not be repeated.
     bool is_again(const CLI::Option& option);
     Failure unknown_option(const std::string& name) const;
+    /// Returns a hint if the command was selected by a former name that means something else in other stores.
+    std::string other_meaning() const;
 
     CLI::App* app_;           ///< The innermost command found so far.
     std::string typed_verb_;  ///< The word that selected that command, in lower case.

@@ -13,6 +13,9 @@ void needs_place(Verb& verb, const BackupPlace& place, const std::string& needed
         const bool commands = !(place.write + place.read + place.list + place.remove).empty();
         if (!place.directory.empty() && commands)
             return misused("specify either a backup directory or storage commands, not both");
+        if (place.directory.find("://") != std::string::npos)
+            return misused(place.directory + " is a URL, not a directory. To keep backups in an object store, use " +
+                           named + " with a program such as rclone or aws: see ashlar backup --help");
         if (place.directory.empty() && needed.empty())
             return misused(std::string("specify where the backups are stored: a directory, or ") + named);
         return std::nullopt;

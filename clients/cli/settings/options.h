@@ -2,6 +2,7 @@
 #pragma once
 
 #include "arguments/aliases.h"
+#include "arguments/argument_values.h"
 #include "arguments/verb.h"
 #include "kit/setting_text.h"
 
@@ -29,6 +30,7 @@ void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets 
             verb.option("--no-" + option.substr(2), &is_emptied, "Clear the " + option + " list").excludes(option);
         verb.check([&, name](const Common&) {
             if (is_on) typed[name] = kit::text(*is_on);
+            if (name == "read" || name == "write") text = level_in_lower_case(text);
             if (!text.empty() || is_emptied) typed[name] = text;
             return std::nullopt;
         });
