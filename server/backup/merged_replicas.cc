@@ -27,12 +27,17 @@ void MergedReplicas::advance(std::size_t node) {
             std::push_heap(heap_.begin(), heap_.end(), [this](auto a, auto b) { return behind(a, b); });
             return;
         }
+        if (more.error().code == Code::unsupported) {
+            later_format_ = more.error();
+            return;
+        }
         if (damage.blocks++ == 0) damage.detail = more.error().detail;
     }
     damage.ended = true;
 }
 
 Result<bool> MergedReplicas::next() noexcept {
+    if (later_format_) return *later_format_;
     bool first = true;
     while (!heap_.empty()) {
         const std::size_t node = heap_.front();

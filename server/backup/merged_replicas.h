@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,7 @@ public:
 
     MergedReplicas(std::vector<std::unique_ptr<Cursor>> nodes, const Joiner& joiner);
 
-    /// Advances to the next key. Fails only if the entries of that key cannot be merged.
+    /// Advances to the next key. Fails only if the entries of that key cannot be merged, or a file has a later format.
     Result<bool> next() noexcept override;
     EntryKey key() const noexcept override { return EntryKey{token_, table_, key_}; }
     View entry() const noexcept override { return entry_; }
@@ -43,6 +44,7 @@ private:
     std::vector<std::unique_ptr<Cursor>> nodes_;
     const Joiner& joiner_;
     std::vector<Damage> damage_;
+    std::optional<Error> later_format_;
     std::vector<std::map<TableId, std::uint64_t>> entries_;
     std::vector<std::size_t> heap_;  ///< A heap of the nodes that have a current entry, with the lowest key on top.
     Token token_ = 0;

@@ -253,6 +253,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
         nodes_.push_back(std::make_unique<OpenNode>(disk_, wanted));
         auto opened = open(*nodes_.back());
         if (opened) continue;
+        if (opened.error().code == Code::unsupported) return opened;  // The files have a later format.
         report_damage(wanted.id, {0, opened.error().detail, true});
         nodes_.pop_back();
     }
@@ -261,6 +262,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
     for (const std::unique_ptr<OpenNode>& node : nodes_) {
         auto cursor = scan(*node);
         if (!cursor) {
+            if (cursor.error().code == Code::unsupported) return cursor.error();
             report_damage(node->wanted.id, {0, cursor.error().detail, true});
             continue;
         }

@@ -15,15 +15,19 @@ from cluster import Cluster
 from harness import ASHLAR, ROOT, UNHURRIED, Cli, Workspace, wait_until
 
 
+def checksum(data):
+    digest = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    digest.argtypes, digest.restype = (ctypes.c_char_p, ctypes.c_size_t), ctypes.c_uint64
+    return "%016x" % digest(data, len(data))
+
+
 def rewrite(place, change):
     """Applies `change` to the manifest of the newest backup and recomputes the manifest's checksum."""
     listed = manifest(place)
     change(listed)
     body = (json.dumps(listed, separators=(",", ":")) + "\n").encode()
-    digest = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
-    digest.argtypes, digest.restype = (ctypes.c_char_p, ctypes.c_size_t), ctypes.c_uint64
     with open("%s/%s.backup" % (place, listed["id"]), "wb") as out:
-        out.write(body + b'{"checksum":"%016x"}\n' % digest(body, len(body)))
+        out.write(body + b'{"checksum":"%s"}\n' % checksum(body).encode())
 
 
 class Losses(unittest.TestCase):
@@ -101,6 +105,43 @@ class EntryCounts(Losses):
                 file["name"] = "unknown-" + file["name"]
         rewrite(self.place, of_an_unknown_engine)
         self.assertIn("recognises the files of the backup", self.ok(cli, "backup", "verify", code=1))
+
+
+class LaterFormats(Losses):
+    def test_data_files_of_a_later_format_are_not_called_damaged(self):
+        # Each of these files has its format after a magic number of eight bytes.
+        for engine, name in ("lsm", "current"), ("memory", ""):
+            with self.subTest(engine):
+                self.place = self.workspace.file(engine + "-backups")
+                daemon = self.workspace.daemon(engine, storage_engine__use=engine).start()
+                cli = Cli(daemon)
+                self.fill(daemon, 10)
+                self.back_up(cli)
+
+                def raise_format(listed):
+                    file = next(one for one in listed["nodes"][0]["files"] if one["name"].startswith(name))
+                    with open(os.path.join(self.place, file["object"]), "r+b") as stored:
+                        data = bytearray(stored.read())
+                        data[8:12] = (990_000).to_bytes(4, "little")
+                        stored.seek(0)
+                        stored.write(data)
+                    file["checksum"] = checksum(bytes(data))
+                rewrite(self.place, raise_format)
+                checked = self.json(cli, "backup", "verify", code=3)
+                self.assertEqual((checked["bad"], checked["damaged_blocks"], checked["blocks_checked"]), ([], [], False))
+                said = self.ok(cli, "backup", "restore", "-t", "default", "--into", "copy", code=1)
+                self.assertIn("has format 990000", said)
+                self.assertNotIn("damaged", said)
+
+    def test_a_manifest_of_a_later_format_is_neither_called_damaged_nor_pruned(self):
+        cli = Cli(self.workspace.daemon().start())
+        for change in (lambda listed: listed.update(ashlar_backup=2)), (lambda listed: listed["nodes"][0].update(form="later")):
+            made = self.back_up(cli)
+            rewrite(self.place, change)
+            self.assertIn("in a format that", self.ok(cli, "backup", "verify", made, code=1))
+        self.back_up(cli)
+        self.ok(cli, "backup", "prune", "--keep-last", "1")
+        self.assertEqual([one["state"] for one in self.json(cli, "backup", "list")["backups"]], ["later_format", "later_format", "complete"])
 
 
 class Engines(Losses):

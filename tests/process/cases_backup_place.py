@@ -224,6 +224,15 @@ class Retention(Places):
         self.ok("backup", "create", code=1, **{**self.commands, "ASHLAR_BACKUP_TO_COMMAND": "false"})
         self.assertEqual(told(), made)
 
+    def test_prune_reads_each_manifest_once(self):
+        made = [self.json("backup", "create", **self.commands)["backup"] for _ in range(3)]
+        log = self.workspace.file("reads")
+        counting = 'echo "$ASHLAR_BACKUP_FILE" >> "%s"; %s' % (log, self.commands["ASHLAR_BACKUP_FROM_COMMAND"])
+        pruned = self.json("backup", "prune", "--keep-last", "2", **{**self.commands, "ASHLAR_BACKUP_FROM_COMMAND": counting})
+        with open(log) as reads:
+            self.assertEqual((pruned["deleted"], sorted(reads.read().split())), (made[:1], [one + ".backup" for one in made]))
+        self.ok("backup", "verify", made[1], "--from", self.bucket)
+
     def test_prune_keeps_the_backups_that_the_retention_options_select(self):
         self.ok("backup", "create", "--to", self.place)
         newest = manifest(self.place)["id"]

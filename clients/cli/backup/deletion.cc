@@ -4,6 +4,7 @@
 #include <chrono>
 #include <map>
 #include <thread>
+#include <utility>
 
 #include "import/batch.h"
 
@@ -26,15 +27,6 @@ std::string id_of(const std::string& name) {
     return name.substr(0, name.rfind('.'));
 }
 
-/// Returns a manifest's text if the manifest is certainly damaged, and otherwise nothing. If the text that was read
-/// differs in size from the stored file, nothing is returned: the download (--from-command) may have been cut short
-/// without an error, and the stored file may be intact.
-std::optional<std::string> remains_of(Store& store, const Contents& contents, const std::string& name) {
-    auto text = store.read_whole(name, manifest_bytes_max);
-    if (!text || contents.names.at(name) != text->size() || !is_broken(*text)) return std::nullopt;
-    return std::move(*text);
-}
-
 /// The files that the remaining backups need.
 struct Needs {
     std::set<std::string> files;
@@ -42,9 +34,9 @@ struct Needs {
     std::vector<std::string> remains;  ///< Damaged manifests. All files of the nodes that they mention are needed.
     bool all = false;
 
-    void add(const Manifest& manifest) {
-        for (const BackupNode& node : manifest.nodes)
-            for (const BackupFile& file : node.files) files.insert(file.object);
+    void add(const Manifests::Summary& summary) {
+        for (const std::string* object : summary.objects) files.insert(*object);
+        if (summary.remains) remains.push_back(*summary.remains);
     }
     bool need(const std::string& name) const {
         const std::string node = name.substr(0, name.find('-'));
@@ -56,19 +48,35 @@ struct Needs {
 
 }  // namespace
 
+const Manifests::Summary& Manifests::operator[](const std::string& name) {
+    if (const auto known = summaries_.find(name); known != summaries_.end()) return known->second;
+    auto text = store.read_whole(name, manifest_bytes_max);
+    Summary out{text ? manifest_from(*text, name) : text.failure()};
+    if (out.manifest) {
+        out.is_whole = lacks(store, contents, *out.manifest).empty();
+        for (BackupNode& node : out.manifest->nodes)
+            for (const BackupFile& file : std::exchange(node.files, std::vector<BackupFile>()))
+                if (const auto stored = contents.names.find(file.object); stored != contents.names.end())
+                    out.objects.push_back(&stored->first);
+    } else if (text && contents.names.at(name) == text->size() && is_broken(*text)) {
+        // With another size, the download may have been cut short without an error, and the stored file may be intact.
+        out.remains = std::move(*text);
+    }
+    return summaries_.emplace(name, std::move(out)).first->second;
+}
+
 bool is_being_made(const Manifest& unfinished, std::int64_t now_us) {
     if (unfinished.given_up) return false;
     if (unfinished.ended_us > 0) return now_us - unfinished.ended_us < silence_max_us;
     return now_us - unfinished.began_us < older_release_us;
 }
 
-std::set<std::string> broken_backups(Store& store, const Contents& contents, const Cluster& cluster,
-                                     const std::string& whole) {
+std::set<std::string> broken_backups(Manifests& manifests, const Cluster& cluster, const std::string& whole) {
     std::map<std::string, std::string> broken;
-    for (const auto* names : {&contents.complete, &contents.unfinished}) {
+    for (const auto* names : {&manifests.contents.complete, &manifests.contents.unfinished}) {
         for (const std::string& name : *names) {
             const std::string id = id_of(name);
-            auto remains = is_backup_id(id) ? remains_of(store, contents, name) : std::nullopt;
+            auto remains = is_backup_id(id) ? manifests[name].remains : std::nullopt;
             if (!remains) continue;
             const bool lists_files = remains->find(".data\"") != std::string::npos;
             if ((!lists_files || cluster.is_named_in(*remains)) && (is_cut(*remains) || id < whole))
@@ -79,36 +87,32 @@ std::set<std::string> broken_backups(Store& store, const Contents& contents, con
     if (broken.empty()) return out;
     std::this_thread::sleep_for(look_again);
     for (const auto& [name, before] : broken)
-        if (auto text = store.read_whole(name, manifest_bytes_max); text && *text == before) out.insert(id_of(name));
+        if (auto text = manifests.store.read_whole(name, manifest_bytes_max); text && *text == before)
+            out.insert(id_of(name));
     return out;
 }
 
-Result<std::int64_t> delete_backups(Store& store, const Contents& contents, const std::set<std::string>& ids) {
+Result<std::int64_t> delete_backups(Manifests& manifests, const std::set<std::string>& ids) {
+    Store& store = manifests.store;
+    const Contents& contents = manifests.contents;
     Needs others;
     // A running backup reuses the files of other backups, and adds its own files to its manifest only gradually.
     for (const std::string& name : contents.unfinished) {
         if (ids.contains(id_of(name))) continue;
-        auto manifest = read_manifest(store, name);
-        if (!manifest) {
-            const bool grows = id_of(name) > backup_id(import::now_us() - older_release_us);
-            auto remains = grows ? std::nullopt : remains_of(store, contents, name);
-            others.all = others.all || !remains;
-            if (remains) others.remains.push_back(std::move(*remains));
-            continue;
-        }
-        others.add(*manifest);
-        if (is_being_made(*manifest, import::now_us()))
-            for (const BackupNode& node : manifest->nodes) others.nodes.insert(node.id);
+        const Manifests::Summary& one = manifests[name];
+        others.add(one);
+        if (!one.manifest)
+            others.all = others.all || !one.remains || id_of(name) > backup_id(import::now_us() - older_release_us);
+        else if (is_being_made(*one.manifest, import::now_us()))
+            for (const BackupNode& node : one.manifest->nodes) others.nodes.insert(node.id);
     }
     for (const std::string& name : contents.complete) {
         if (ids.contains(id_of(name))) continue;
-        if (auto manifest = read_manifest(store, name))
-            others.add(*manifest);
-        else if (auto remains = remains_of(store, contents, name))
-            others.remains.push_back(std::move(*remains));
-        else
+        const Manifests::Summary& one = manifests[name];
+        others.add(one);
+        if (!one.manifest && !one.remains)
             return failed("nothing was deleted, because the files needed by " + name +
-                          " cannot be determined: " + manifest.failure().sentence +
+                          " cannot be determined: " + one.manifest.failure().sentence +
                           ". If that backup is no longer needed, remove its manifest first");
     }
     // Manifests are deleted first. After an interruption the remaining files then belong to no backup, and the next

@@ -72,8 +72,7 @@ bool parse_entry_counts(const json::value& from, std::map<std::int64_t, std::uin
 bool parse_backup_node(const json::object& from, BackupNode& out) {
     out = {text_in(from, "node"), text_in(from, "name"),   text_in(from, "datacentre"),
            text_in(from, "form"), text_in(from, "engine"), {}};
-    if (!from_hex16(out.id) || (out.form != "engine" && out.form != "entries") || !is_plain_name(out.engine))
-        return false;
+    if (!from_hex16(out.id) || out.form.empty() || !is_plain_name(out.engine)) return false;
     for (const json::value& one : list_of(from, "files")) {
         if (!one.is_object()) return false;
         const json::object& file = one.get_object();
@@ -179,9 +178,8 @@ std::string manifest_text(const Manifest& manifest) {
 }
 
 bool is_broken(const std::string& text) {
-    const std::string begin = "{\"" + std::string(mark) + "\":", ours = begin + std::to_string(manifest_format) + ",";
-    const bool later = text.size() >= ours.size() && text.starts_with(begin) && !text.starts_with(ours);
-    return !later && !manifest_from(text, "");
+    const auto manifest = manifest_from(text, "");
+    return !manifest && manifest.failure().reason != later_format;
 }
 
 bool is_cut(const std::string& text) {
@@ -192,23 +190,28 @@ bool is_cut(const std::string& text) {
 
 Result<Manifest> manifest_from(const std::string& text, const std::string& name) {
     if (text.empty()) return failed(name + " is empty, or it is missing and --from-command did not report an error");
-    if (!text.starts_with("{\"" + std::string(mark) + "\":"))
+    const std::string begin = "{\"" + std::string(mark) + "\":";
+    if (!text.starts_with(begin))
         return failed(name + " is not a backup manifest: another program may have written it");
     const std::size_t end = text.find('\n');
     const Failure damaged = failed(name + " is damaged or incomplete: use another backup, or take a new one");
-    if (end == std::string::npos) return damaged;
-    const std::string_view body = std::string_view(text).substr(0, end + 1);
-    if (text.substr(end + 1) != std::string(seal_begin) + kit::hex16(kit::hash64(body)) + "\"}\n") return damaged;
     boost::system::error_code error;
+    const std::string_view body = std::string_view(text).substr(0, end + 1);
     const json::value value = json::parse(body, error);
-    if (error || !value.is_object()) return damaged;
-    const json::object& from = value.get_object();
     Manifest out;
-    out.version = text_in(from, "version");
-    if (number_of(from, mark) != manifest_format)
-        return failed(name + " was written by ashlar " + out.version +
-                      " in a format that ashlar " ASHLAR_VERSION
-                      " cannot read: use the version that wrote it or a later one");
+    if (value.is_object()) out.version = text_in(value.get_object(), "version");
+    const Failure too_new = failed(
+        name + " was written by " + (out.version.empty() ? "a later release" : "ashlar " + escape(out.version)) +
+            " in a format that ashlar " ASHLAR_VERSION " cannot read: use the version that wrote it or a later one",
+        later_format);
+    // The format is checked first, because a later one may have another kind of checksum.
+    std::int64_t format = 0;
+    std::from_chars(text.data() + begin.size(), text.data() + text.size(), format);
+    if (format > manifest_format) return too_new;
+    if (format != manifest_format || !value.is_object() ||
+        text.substr(end + 1) != std::string(seal_begin) + kit::hex16(kit::hash64(body)) + "\"}\n")
+        return damaged;
+    const json::object& from = value.get_object();
     out.id = text_in(from, "id");
     out.cluster = text_in(from, "cluster");
     out.cluster_id = text_in(from, "cluster_id");
@@ -226,6 +229,8 @@ Result<Manifest> manifest_from(const std::string& text, const std::string& name)
     for (const json::value& one : list_of(from, "nodes"))
         if (!one.is_object() || !parse_backup_node(one.get_object(), out.nodes.emplace_back())) return damaged;
     if (!is_plain_name(out.id)) return damaged;
+    for (const BackupNode& node : out.nodes)
+        if (node.form != "engine" && node.form != "entries") return too_new;
     return out;
 }
 

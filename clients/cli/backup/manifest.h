@@ -16,6 +16,8 @@
 namespace ashlar::cli::backup {
 
 inline constexpr int manifest_format = 1;
+/// The reason of the failure to parse a manifest that only a later release can read.
+inline constexpr const char* later_format = "later_format";
 inline constexpr std::string_view complete_end = ".backup";
 inline constexpr std::string_view unfinished_end = ".unfinished";
 inline constexpr std::size_t manifest_bytes_max = 1024 * 1024 * 1024;

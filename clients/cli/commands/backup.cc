@@ -40,8 +40,9 @@ Exit run(const BackupList& wanted, Session& session) {
             manifest->cluster_id != wanted.cluster)
             continue;
         const std::string state = !manifest ? manifest.failure().sentence : complete ? "complete" : "unfinished";
-        json::object one = {{"backup", id}, {"state", !manifest ? "damaged" : state}};
+        json::object one = {{"backup", id}, {"state", state}};
         if (!manifest) {
+            one["state"] = manifest.failure().reason == later_format ? later_format : "damaged";
             one["problem"] = manifest.failure().sentence;
             grid.add({escape(id), "", "", "", "", "", escape(state)});
         } else {
@@ -94,7 +95,8 @@ Exit run(const BackupDelete& wanted, Session& session) {
         missing.exit = Exit::not_found;
         return session.fail(missing);
     }
-    auto count = delete_backups(**store, *contents, {*id});
+    Manifests manifests(**store, *contents);
+    auto count = delete_backups(manifests, {*id});
     if (!count) return session.fail(count.failure());
     if (session.json) {
         auto document = json_document();

@@ -23,6 +23,7 @@ public:
         : wanted_(wanted),
           store_(store),
           contents_(contents),
+          manifests_(store, contents),
           session_(session),
           cluster_(this_cluster(session)),
           clusters_(cluster_) {}
@@ -45,6 +46,7 @@ private:
     const BackupPrune& wanted_;
     Store& store_;
     const Contents& contents_;
+    Manifests manifests_;
     Session& session_;
     std::optional<ThisCluster> cluster_;
     Clusters clusters_;
@@ -57,11 +59,10 @@ private:
 void Pruning::look() {
     for (auto name = contents_.complete.rbegin(); name != contents_.complete.rend(); ++name) {
         // An unreadable backup must not count towards those that are kept.
-        auto manifest = read_manifest(store_, *name);
+        const auto& manifest = manifests_[*name].manifest;
         if (!manifest) continue;
-        const bool whole = lacks(store_, contents_, *manifest).empty();
-        held_.push_back({manifest->id, clusters_.add(*manifest), whole, !manifest->cluster_id.empty(),
-                         manifest->entries() == std::uint64_t{0}});
+        held_.push_back({manifest->id, clusters_.add(*manifest), manifests_[*name].is_whole,
+                         !manifest->cluster_id.empty(), manifest->entries() == std::uint64_t{0}});
     }
 }
 
@@ -94,7 +95,7 @@ void Pruning::judge(std::size_t cluster) {
     for (const std::string& id : all)
         if (!stay_.contains(id)) go_.insert(id);
     for (const std::string& name : contents_.unfinished) {
-        auto manifest = read_manifest(store_, name);
+        const auto& manifest = manifests_[name].manifest;
         if (manifest && clusters_[cluster].has(*manifest) && !is_being_made(*manifest, import::now_us()))
             go_.insert(manifest->id);
     }
@@ -108,10 +109,10 @@ Exit Pruning::go() {
     others_ =
         held_.size() - stay_.size() -
         static_cast<std::size_t>(std::ranges::count_if(held_, [&](const Held& one) { return go_.contains(one.id); }));
-    go_.merge(broken_backups(store_, contents_, *cluster ? clusters_[**cluster] : Cluster(), whole_));
+    go_.merge(broken_backups(manifests_, *cluster ? clusters_[**cluster] : Cluster(), whole_));
     std::int64_t files = 0;
     if (!go_.empty() && !wanted_.dry_run) {
-        auto count = delete_backups(store_, contents_, go_);
+        auto count = delete_backups(manifests_, go_);
         if (!count) return session_.fail(count.failure());
         files = *count;
     } else if (!wanted_.dry_run) {
