@@ -6,13 +6,16 @@ import pathlib
 import re
 import shutil
 import subprocess
+import threading
 import time
+import types
 
 from cases_disaster_recovery import REPORTS, TwoSites, commands_under, kinds_in, stop_id
 from cases_feed import fill
 from cases_mirror import into, is_following
-from followers import Background, Churn, cli_of, exported, ok
-from harness import ASHLAR, wait_until
+from client import *  # noqa: F403
+from followers import Background, Cable, Churn, cli_of, exported, ok
+from harness import ASHLAR, closed_port, wait_until
 
 
 class Plans(TwoSites):
@@ -21,6 +24,7 @@ class Plans(TwoSites):
         self.file = self.workspace.file("plan")
         pathlib.Path(self.file).unlink(missing_ok=True)
         made = json.loads(ok(self.source, "reconcile", "plan", table, *(more or ("--copy", self.west.endpoint)), "-o", self.file, "--json"))
+        self.evidence = made["evidence"]
         return {kind: count for kind, count in made["kinds"].items() if count}
 
     def apply(self, *more, code=0):
@@ -44,6 +48,7 @@ class BadDeployment(Plans):
         self.run_all(self.source, "t", "put changed bad", "remove gone", "put junk bad")
         self.assertIn("ashlar reconcile plan t", self.mirror("t", "--copy-back", code=6))
         self.assertEqual(self.plan("t"), {"new": 1, "changed": 1, "removed": 1})
+        self.assertEqual(self.evidence, "mirror")
         self.assertRegex(ok(self.source, "reconcile", "list", self.file, "--kind", "removed"), "^removed\tgone\t.*tombstone.*\n$")
         self.assertIn("1 written, 0 removed, 0 needed no change, 0 skipped, 2 not chosen", self.apply("--take", "removed"))
         self.assertIn("1 written, 1 removed, 1 needed no change", self.apply("--take", "removed,changed", "--take", "new"))
@@ -139,7 +144,7 @@ class BadDeployment(Plans):
         keys = ["%d/%s%d" % (number % 50, "x" * 900, number) for number in range(4000)]
         fill(self.source, "t", keys[:-7])
         fill(self.target, "t", keys[3:])
-        self.assertEqual(self.plan("t"), {"new": 3, "removed": 7})
+        self.assertEqual((self.plan("t"), self.evidence), ({"new": 3, "removed": 7}, "earlier_state"))
 
     def test_a_plan_replaces_neither_saved_values_nor_an_earlier_plan(self):
         self.start()
@@ -170,9 +175,132 @@ class BadDeployment(Plans):
         self.assertIn("not one of new, changed", self.apply("--take", "all", code=2))
         self.assertIn("another table", self.apply("--take", "changed", "-e", self.west.endpoint, code=6))
         self.assertIn("cannot save", self.apply("--take", "changed", "--save", self.workspace.file("none/saved"), code=1))
+        plan = pathlib.Path(self.file)
+        plan.write_text(plan.read_text().replace('"plan":1', '"plan":2'))
+        self.assertIn("format of a later release", self.apply("--take", "changed", code=1))
         os.truncate(self.file, os.path.getsize(self.file) - 10)
         self.assertIn("not a complete plan", self.apply("--take", "changed", code=1))
         self.assertEqual([ok(cli, "get", "a") for cli in (self.source, self.target)], ["bad", "good"])
+
+
+class BusyTable(Plans):
+    def test_a_key_that_is_removed_while_its_batch_is_applied_stays_removed(self):
+        self.start()
+        source = self.source
+        cases = {"plain": ("dotted_version_vector", ["put k rescued"], "put k bad", "--take"),
+                 "siblings": ("dotted_version_vector", ["put k rescued", "put k twin --blind"], "put k bad", "--take"),
+                 "latest": ("last_write_wins", ["put k rescued"], "put k bad", "--take"),
+                 "serial": ("serial", ["put k rescued"], "put k bad", "--take"),
+                 "taken": ("crdt", ["update k --add rescued"], "update k --add bad", "--take"),
+                 "merged": ("crdt", ["update k --add rescued"], "update k --add bad", "--merge")}
+
+        class Overtaken(Cable):
+            def copy(self, sender, sink):
+                def receive(size):
+                    piece = sender.recv(size)
+                    if b"rescued" in piece:
+                        ok(source, "remove", "k", "-t", table)
+                    return piece
+                super().copy(types.SimpleNamespace(recv=receive), sink)
+        for table, (resolver, good, bad, option) in cases.items():
+            with self.subTest(table):
+                for cli, lines in (self.source, [bad]), (self.target, good):
+                    ok(cli, "table", "create", table, "--resolver", resolver)
+                    self.run_all(cli, table, *lines)
+                self.plan(table)
+                self.assertIn("0 written, 0 removed, 0 needed no change, 1 skipped",
+                              self.apply(option, "changed", "-e", Overtaken(self, self.east).endpoint, code=6))
+                self.assertEqual(exported(self.source, table), {})
+
+    def test_a_full_table_gets_its_removals_and_smaller_values_first(self):
+        self.start()
+        for cli in self.source, self.target:
+            ok(cli, "table", "create", "t")
+        fill(self.target, "t", ["lost-%d" % number for number in range(100)] + ["bloated"])
+        fill(self.source, "t", ["junk-%d" % number for number in range(20)])
+        self.run_all(self.source, "t", "put bloated " + "x" * 10_000)
+        ok(self.source, "table", "alter", "t", "--quota-bytes", "9500")
+        wait_until("a full table", lambda: self.source("put", "junk-0", "y" * 100, "--blind", "-t", "t").returncode)
+        self.plan("t")
+        self.assertIn("101 written, 20 removed", self.apply("--take", "new,changed,removed"))
+        self.assertEqual(exported(self.source, "t"), exported(self.target, "t"))
+
+    def test_a_plan_leaves_a_rate_limited_table_to_its_application(self):
+        self.start()
+        for cli in self.source, self.target:
+            ok(cli, "table", "create", "t")
+        fill(self.target, "t", ["lost-%d" % number for number in range(800)])
+        self.plan("t")
+        ok(self.source, "table", "alter", "t", "--rate-limit", "200")
+        has_ended, refused = threading.Event(), []
+
+        def write():
+            with Store(self.east.client_port) as store:
+                while not has_ended.wait(0.02):
+                    try:
+                        store.put(PutRequest(table="t", key=b"application", value=b"1", overwrite=True))
+                        refused.append(False)
+                    except StoreError:
+                        refused.append(True)
+        application = threading.Thread(target=write)
+        application.start()
+        try:
+            self.assertIn("800 written", self.apply("--take", "removed"))
+        finally:
+            has_ended.set()
+            application.join()
+        self.assertLess(sum(refused), len(refused) / 10)
+
+
+class Evidence(Plans):
+    LOST = {"lost-write": 2, "lost-removal": 1}
+
+    def lose_changes(self):
+        """Mirrors the table, and then makes changes that the copy does not get."""
+        self.run_all(self.source, "t", "put paid open", "put gone 1")
+        self.mirror("t")
+        self.run_all(self.source, "t", "put paid paid", "put order 1", "remove gone")
+
+    def test_a_promotion_without_the_client_port_is_dated_by_the_records_of_the_mirror(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        # The last round has to ignore the notes that the first two have left.
+        for more in [], [], ["-e", "127.0.0.1:%d" % closed_port()]:
+            self.lose_changes()
+            ok(self.target, "table", "promote", "t", *more)
+            ok(self.target, "table", "promote", "t")
+            ok(self.source, "table", "demote", "t")
+            self.reverse()
+            self.assertEqual((self.plan("t"), self.evidence), (self.LOST, "promotion"))
+            self.apply("--take", "lost-write,lost-removal")
+            self.mirror("t")
+            self.assertEqual(self.values(self.target, "t"), {"paid": "paid", "order": "1"})
+            self.run_all(self.source, "t", "remove order")
+
+    def test_a_plan_is_refused_if_the_record_of_the_promotion_is_gone(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        self.lose_changes()
+        ok(self.target, "table", "promote", "t")
+        ok(self.target, "table", "drop", "ashlar-mirrors", "--yes")
+        self.reverse()
+        command = "reconcile", "plan", "t", "--copy", self.west.endpoint, "-o", self.workspace.file("refused")
+        for prepare in (lambda: None), (lambda: ok(self.target, "table", "demote", "t")), (lambda: self.mirror("t", code=6)):
+            prepare()
+            self.assertEqual((self.source(*command).returncode, os.path.exists(command[-1])), (6, False))
+        self.assertEqual((self.plan("t", "--copy", self.west.endpoint, "--force"), self.evidence), ({"conflict": 2, "missing": 1}, "none"))
+
+    def test_a_session_that_has_expired_only_in_the_copy_is_not_a_lost_removal(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        self.run_all(self.source, "t", "put session ann --ttl 8s")
+        time.sleep(0.5)  # The mirror assumes that very recent writes may still have been in flight.
+        self.mirror("t")
+        self.run_all(self.source, "t", "get session --touch 1h")
+        wait_until("the expiry", lambda: not exported(self.target, "t"))
+        self.assertEqual(self.plan("t"), {"undecidable": 1})
+        self.mirror("t")
+        self.assertEqual(self.values(self.target, "t"), {"session": "ann"})
 
 
 class LostSource(Plans):
@@ -267,6 +395,44 @@ class OldTombstones(TwoSites):
         self.assertEqual([self.values(self.source, table) for table in tables], [{"early": "1"}] * 3)
 
 
+class PurgedFailback(Plans):
+    long = True
+
+    def test_purged_removals_stop_a_failback_only_if_they_were_never_mirrored(self):
+        grace = dict(limits__request_timeout="5s", limits__request_timeout_max="5s", limits__tombstone_grace="1s", repair__convergence_target="3s")
+        self.east, self.west = (self.workspace.daemon(name, cluster__name=name, **grace).start() for name in ("east", "west"))
+
+        def connect():
+            self.source, self.target = cli_of(self.east), cli_of(self.west)
+            for cli in self.source, self.target:
+                cli.environment["ASHLAR_TIMEOUT"] = "5s"
+        connect()
+        for table, is_lost in ("sessions", True), ("carts", False):
+            ok(self.source, "table", "create", table, "--changes", "1h", "--ttl", "30d")
+            fill(self.source, table, ["kept"] + ["gone-%d" % number for number in range(20)])
+            self.mirror(table)
+            ok(self.target, "table", "promote", table)
+            ok(self.source if is_lost else self.target, "remove", "gone", "--prefix", "--yes", "-t", table)
+            ok(self.source, "table", "demote", table)
+        self.reverse()
+        for daemon in self.east, self.west:  # Only compaction purges tombstones, and a restart moves them out of the memtable.
+            daemon.kill()
+            daemon.start()
+        connect()
+
+        def are_purged():
+            time.sleep(2)
+            self.plan("carts")
+            return ok(self.source, "reconcile", "list", self.file).count("purged") == 20 and self.plan("sessions") == {"surplus": 20}
+        time.sleep(62)  # The shortest grace period that these settings allow.
+        wait_until("the purge", are_purged)
+        self.assertIn("20 removed", self.mirror("carts"))
+        self.assertIn("20 surplus", self.mirror("sessions", code=6))
+        self.apply("--take", "surplus")
+        self.mirror("sessions")
+        self.assertEqual([list(exported(cli, table)) for cli in (self.source, self.target) for table in ("sessions", "carts")], [["kept"]] * 4)
+
+
 class SecuredSites(TwoSites):
     def test_the_manual_works_with_two_certificate_authorities_and_permissions(self):
         def run(*words, code=0):
@@ -311,7 +477,12 @@ class SecuredSites(TwoSites):
         self.assertNotIn("cannot", run(*translated(mirror), "--until-caught-up"))
 
         as_admin("put late 1 -t orders -e db".split())
-        for command in *commands_under("The site is lost"), *commands_under("The site has come back"):
+        as_admin(*commands_under("The site is lost"))
+        as_admin("table revoke ashlar-mirrors mirror read --admin dr".split())
+        self.assertIn("ashlar-mirrors", run(*translated([*commands_under("The site has come back")[1], "--tls-dir", "dr-keys/client-mirror",
+                                                         "--copy-tls-dir", "db-keys/client-mirror"]), code=1))
+        run(*translated(grants[2]))
+        for command in commands_under("The site has come back"):
             as_admin([*command, *(["--until-caught-up"] if command[0] == "follow" else [])])
         for command in commands_under("Switch over without a loss"):
             as_admin(command)

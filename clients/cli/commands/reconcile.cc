@@ -18,6 +18,7 @@ namespace {
 struct ReconcilePlan {
     follow::Options tables;  ///< The table to repair is the source, and its copy is the target.
     std::string prefix, file;
+    bool force = false;
 };
 struct ReconcileList {
     std::string file;
@@ -50,8 +51,23 @@ constexpr std::array<const char*, mirror::skip_names.size()> skip_texts{
     "them yourself",
 };
 
-void print_plan(const ReconcilePlan& wanted, const mirror::Findings& found, Session& session) {
+/// Returns what the kinds of a plan rest on, as a word for programs and as a sentence.
+std::pair<const char*, std::string> evidence_in(const mirror::Baseline& baseline) {
+    const std::string time = utc_time(baseline.synced_us);
+    if (baseline.is_unknown()) return {"none", "none, so lost changes cannot be told from ordinary ones"};
+    if (baseline.fork) return {"promotion", "the record of a promotion shows that the tables parted at " + time};
+    if (baseline.synced_us == 0)
+        return {"earlier_state", "no mirror or promotion links the tables, so the copy counts as a restored backup"};
+    if (!baseline.is_target_complete) return {"mirror", "the mirror's record dates an incomplete copy at " + time};
+    return {"mirror", "the mirror's record shows that the copy has every write until " + time};
+}
+
+void print_plan(const ReconcilePlan& wanted, const mirror::Baseline& baseline, const mirror::Findings& found,
+                Session& session) {
+    const auto [evidence, sentence] = evidence_in(baseline);
     auto document = json_document();
+    document["evidence"] = evidence;
+    if (baseline.synced_us != 0) document["evidence_us"] = baseline.synced_us;
     auto& kinds = document["kinds"].emplace_object();
     Grid grid({"KIND", "KEYS", "EXAMPLE", "MEANING", "TAKING IT"});
     for (std::size_t i = 0; i < found.counts.size(); ++i) {
@@ -67,6 +83,7 @@ void print_plan(const ReconcilePlan& wanted, const mirror::Findings& found, Sess
         "compared " + counted(static_cast<std::size_t>(found.keys), "key") + ": " + grouped(found.total()) +
         (found.total() == 1 ? " differs" : " differ") +
         (found.changing == 0 ? "" : ", and " + grouped(found.changing) + " changed too often to be judged"));
+    session.out.line("evidence: " + sentence);
     if (found.total() == 0) return;
     session.out.line("");
     grid.print(session.out);
@@ -89,7 +106,13 @@ Exit run(const ReconcilePlan& wanted, Session& session) {
     mirror::Remotes remotes(wanted.tables, session, copy);
     remotes.source.prefix = remotes.target.prefix = wanted.prefix;
     mirror::Link link({remotes.source, remotes.target, remotes.feed, remotes.records, host});
-    const auto found = compare_remotes({}, remotes, link, [&](std::vector<mirror::DifferingKey>& batch) {
+    const auto baseline = open_comparison({}, remotes, link);
+    if (!baseline) return interrupted() != 0 ? interrupted_exit() : session.fail(baseline.failure());
+    if (baseline->is_unknown() && !wanted.force)
+        return session.fail(mirror::needs_operator(
+            "no plan was made, because one of the tables was promoted or demoted, and table ashlar-mirrors does not "
+            "show when they were last equal. --force makes a plan anyway, whose keys you must judge yourself"));
+    const auto found = compare_remotes({}, link, *baseline, [&](std::vector<mirror::DifferingKey>& batch) {
         std::string lines;
         for (mirror::DifferingKey& key : batch) {
             // The plan does not keep the write times that decide which sibling a table without siblings gets.
@@ -104,7 +127,7 @@ Exit run(const ReconcilePlan& wanted, Session& session) {
                     : found.failure();
     if (done) done = (*file)->finish();
     if (!done) return session.fail(done.failure());
-    print_plan(wanted, *found, session);
+    print_plan(wanted, *baseline, *found, session);
     return Exit::ok;
 }
 
@@ -139,12 +162,16 @@ Result<Done> apply_plan(const ReconcileApply& wanted, const mirror::PlanEnd& pla
     if (link.state(mirror::Side::source).is_target)
         return mirror::needs_operator("nothing was changed: table " + escape(plan.table) +
                                       " is a mirror target. Make a plan for the table that applications write to");
-    std::vector<mirror::Step> steps;
-    const auto read = mirror::read_plan(wanted.file, [&](mirror::Step step) -> Result<Done> {
-        steps.push_back(std::move(step));
-        return steps.size() < link.source.batch_max ? Done{} : repair.apply(link, std::exchange(steps, {}));
-    });
-    return read ? repair.apply(link, std::move(steps)) : read.failure();
+    for (const bool needs_room : {false, true}) {
+        std::vector<mirror::Step> steps;
+        const auto flush = [&] { return repair.apply(link, std::exchange(steps, {}), needs_room); };
+        const auto read = mirror::read_plan(wanted.file, [&](mirror::Step step) {
+            steps.push_back(std::move(step));
+            return steps.size() < link.source.batch_max ? Result<Done>(Done{}) : flush();
+        });
+        if (auto done = read ? flush() : read.failure(); !done) return done;
+    }
+    return Done{};
 }
 
 Exit run(const ReconcileApply& wanted, Session& session) {
@@ -225,6 +252,7 @@ void add_reconcile_plan(Verb& verb) {
         .required()
         .called("FILE")
         .offers(Offers::files);
+    verb.option("--force", &asked.force, "Make the plan even if no record shows when the tables were last equal");
     verb.request_options(asked.tables.request, Verb::Requests::read);
     verb.check([&](const Common& common) -> std::optional<Failure> {
         if (typed.clients.empty() && (asked.tables.into_table.empty() || !typed.tls_dir.empty() || typed.is_plaintext))

@@ -66,23 +66,18 @@ void outwait_older_mirrors(Session& session, const std::vector<mirror::Record>& 
     pause_unless_interrupted(wait_ms);
 }
 
-void leave_note(Session& session, const MirrorsSeen& seen) {
+/// Replaces the mirrors' records with a promotion note. If that fails, they stay, and a failback uses them instead.
+void leave_note(Session& session, mirror::RemoteRecords& store, const MirrorsSeen& seen) {
     if (seen.records.empty()) return;
     const mirror::Record note = mirror::promotion_note(seen.records, seen.state);
     mirror::RemoteRecords notes(session, note.table);
-    Failure why = failed("another promotion is in progress");
-    Backoff backoff = interruptible_backoff();
-    do {
-        const auto earlier = notes.read();
-        const auto stored =
-            earlier ? notes.store(note.key(), note.text(), earlier->empty() ? "" : earlier->front().context, 0, false)
-                    : earlier.failure();
-        if (stored && *stored) return;
-        if (!stored) why = stored.failure();
-        if (!stored && !mirror::may_pass(why)) break;
-    } while (backoff.wait());
-    session.out.remark("(the recovery point could not be stored, so a failback will question every changed key: " +
-                       why.sentence + ")");
+    const auto earlier = notes.read();
+    if (!earlier) return;
+    const auto stored =
+        notes.store(note.key(), note.text(), earlier->empty() ? "" : earlier->front().context, 0, false);
+    if (!stored || !*stored) return;
+    for (const std::string& key : seen.keys)
+        if (!store.remove(key)) break;
 }
 
 Exit print_role(Session& session, const thrift::CreateTableResponse& answer, boost::json::object document,
@@ -141,11 +136,8 @@ Exit run(const TablePromotion& wanted, Session& session) {
                                escape(record.progress.other_settings) + ". Change them with ashlar table alter");
             break;
         }
-        leave_note(session, *seen);
+        leave_note(session, store, *seen);
         outwait_older_mirrors(session, seen->records);
-        // The promotion has invalidated the mirror records, so a failure to remove one is harmless.
-        for (const std::string& key : seen->keys)
-            if (!store.remove(key)) break;
     }
     if (!seen || seen->is_serial) mirror::outwait_last_copies();
     return print_role(session, *answer, std::move(document), text);

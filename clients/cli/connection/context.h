@@ -18,7 +18,7 @@ public:
     /// Returns the latest dot of each coordinator that has written the key, in their order. No node reports these.
     const std::vector<Dot>& last_dots() const { return last_dots_; }
 
-    View table_id;              ///< Nodes before 0.12.0 report it in no other way.
+    View table_id;              ///< A `get` reports it in no other way.
     View resolver_tag;          ///< No node reports a table's resolver on the client port.
     std::int64_t stamp_us = 0;  ///< Set only in last-write-wins tables.
 

@@ -102,7 +102,9 @@ Result<bool> print_comparison(const follow::Options& wanted, Session& source) {
     Remotes remotes(wanted, source, target);
     Link link({remotes.source, remotes.target, remotes.feed, remotes.records, host});
     Mismatches counts = {};
-    const auto totals = compare_remotes(wanted.share, remotes, link, [&](const std::vector<DifferingKey>& batch) {
+    const auto baseline = open_comparison(wanted.share, remotes, link);
+    if (!baseline) return baseline.failure();
+    const auto totals = compare_remotes(wanted.share, link, *baseline, [&](const std::vector<DifferingKey>& batch) {
         for (const DifferingKey& key : batch) print_mismatch(source, key, counts);
         return Done{};
     });

@@ -16,8 +16,6 @@ constexpr std::size_t lookahead_bytes = 1 << 20, suspect_bytes_most = 16 << 20, 
 constexpr std::size_t example_key_bytes = 60;
 constexpr std::int64_t record_poll_ms = 200;
 constexpr std::chrono::seconds catch_up_patience(30);
-/// A mirror may infer the removal of ten keys or a tenth of the target's keys, whichever is more, without consent.
-constexpr std::int64_t few_removals = 10, small_share_divisor = 10;
 
 /// The keys that a scan has read ahead, each with the hash of its values.
 struct Lookahead {
@@ -70,7 +68,6 @@ public:
             if (!done) return done.failure();
         }
         found_.keys += source.count;
-        found_.target_keys = target.count;
         return found_;
     }
 
@@ -168,7 +165,6 @@ private:
         const auto place = static_cast<std::size_t>(difference.kind);
         if (found_.counts[place]++ == 0) found_.examples[place] = source.key;
         found_.overwrites += difference.overwrites;
-        found_.inferred += difference.is_inferred;
         if (const auto gap = gap_between(source, target); gap && !gap->missing.empty()) ++found_.mergeable;
         if (on_batch_) out.push_back({std::move(source), std::move(target), difference});
     }
@@ -190,8 +186,7 @@ std::int64_t Findings::total() const {
 }
 
 bool Findings::need_decision() const {
-    return total() > count(Kind::added) + count(Kind::changed) + count(Kind::removed) ||
-           inferred > std::max(few_removals, target_keys / small_share_divisor);
+    return total() > count(Kind::added) + count(Kind::changed) + count(Kind::removed);
 }
 
 bool Findings::exceed(const std::vector<std::int64_t>& earlier) const {

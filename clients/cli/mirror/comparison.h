@@ -27,10 +27,10 @@ struct Findings {
 
     std::vector<std::int64_t> counts = std::vector<std::int64_t>(kind_names.size());  ///< Indexed by Kind.
     std::array<std::string, kind_names.size()> examples;
-    std::int64_t keys = 0, target_keys = 0;     ///< The keys in either table, and those in the target.
-    std::int64_t overwrites = 0, inferred = 0;  ///< The differences that have these flags.
-    std::int64_t mergeable = 0;  ///< The sets and maps in which the source lacks some of the target's elements.
-    std::int64_t changing = 0;   ///< Keys that were written too often to be compared beside a running mirror.
+    std::int64_t keys = 0;        ///< The keys in either table.
+    std::int64_t overwrites = 0;  ///< The differences that have this flag.
+    std::int64_t mergeable = 0;   ///< The sets and maps in which the source lacks some of the target's elements.
+    std::int64_t changing = 0;    ///< Keys that were written too often to be compared beside a running mirror.
     bool has_expiries = false;
 };
 

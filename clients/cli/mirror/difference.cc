@@ -81,7 +81,7 @@ Difference without_trace_at_source(Change at_target, const Baseline& baseline) {
     if (at_target == Change::yes && baseline.fork->target_us != 0)
         return {Kind::lost_write, "the copy got the value after the tables parted, and the table has no trace of it"};
     if (at_target == Change::no && baseline.is_source_complete)
-        return {Kind::removed, "the table once had the value, and has purged the tombstone of its removal", true, true};
+        return {Kind::removed, "the table once had the value, and has purged the tombstone of its removal"};
     return {Kind::missing, "the table has either lost the key, or removed it and purged the tombstone"};
 }
 
@@ -91,16 +91,19 @@ Difference without_value_at_target(const Entry& source, const Entry& target, con
         return at_source == Change::no
                    ? Difference{Kind::lost_removal, "the copy removed the key after the tables parted"}
                    : Difference{Kind::conflict, "the copy removed the key, and the table has changed it"};
-    if (at_source != Change::yes && !baseline.is_target_complete && baseline.is_for_plan)
-        return {Kind::undecidable, "the key is not new, but the copy is incomplete and may never have received it"};
-    // The target's copy of a value with a TTL may simply have expired before a touch was mirrored.
-    if (at_source == Change::yes || !baseline.is_target_complete || has_expiry(source))
+    if ((at_source != Change::yes || baseline.is_unknown()) && !baseline.is_target_complete && baseline.is_for_plan)
+        return {Kind::undecidable, "the key may not be new, but the copy may never have received it"};
+    if (at_source == Change::yes || !baseline.is_target_complete)
         return {Kind::added, "the copy has not received the key", has_history(target)};
     if (!has_history(target))
-        return {Kind::surplus, "the copy has either lost the key, or removed it and purged the tombstone"};
-    if (at_source == Change::no && is_target_later(source, target, baseline))
+        return {Kind::surplus, "the copy has either lost the key, or purged the tombstone of its removal or expiry"};
+    // A touch leaves the write time alone, and a copy that has expired without that touch looks like a removal.
+    if (at_source == Change::no && !has_expiry(source) && is_target_later(source, target, baseline))
         return {Kind::lost_removal, "the table's value is older than the removal that the copy has"};
-    return {Kind::undecidable, "the copy has removed the key, and the times do not show which change came last"};
+    if (baseline.is_source_complete && target.removed_us != 0 && has_expiry(source))
+        return {Kind::added, "the table has extended the TTL of a value that has expired in the copy"};
+    return {Kind::undecidable,
+            "the key was removed or has expired in the copy, and the table may have changed it later"};
 }
 
 }  // namespace
@@ -182,8 +185,8 @@ Difference difference_of(const Entry& source, const Entry& target, const Baselin
     const auto is = counter_in(source.values), was = counter_in(target.values);
     if (!baseline.fork && !baseline.is_source_complete && is && was && *was > 0 && *is < *was)
         return {Kind::undecidable, "the table's counter is smaller, so it may have lost increments"};
-    if (ordinary == Kind::changed) return {ordinary, "only the table has changed the key"};
-    return {ordinary, "the table has a tombstone of the removal", true, source.removed_us == 0};
+    return {ordinary,
+            source.values.empty() ? "the table has a tombstone of the removal" : "only the table has changed the key"};
 }
 
 }  // namespace ashlar::cli::mirror

@@ -53,9 +53,8 @@ std::optional<Kind> kind_named(std::string_view name);
 
 struct Difference {
     Kind kind;
-    const char* reason;        ///< For people, who know the source as the table and the target as the copy.
-    bool overwrites = true;    ///< The target has a lasting value or a tombstone that the source contradicts.
-    bool is_inferred = false;  ///< The key counts as removed, but no dated tombstone proves that.
+    const char* reason;      ///< For people, who know the source as the table and the target as the copy.
+    bool overwrites = true;  ///< The target has a lasting value or a tombstone that the source contradicts.
 };
 
 /// The times at which the two tables diverged (forked) in a failover. The target has all writes that the source took
@@ -71,6 +70,9 @@ struct Fork {
 
 /// What is known about the common past of the two tables. By default, the target is an earlier state of the source.
 struct Baseline {
+    /// Whether the tables have parted, and nothing shows when.
+    bool is_unknown() const { return fork && synced_us == 0; }
+
     /// The target has every write that the source took before this time, which is by the source's clock.
     std::int64_t synced_us = 0;
     std::optional<Fork> fork = {};    ///< Set if the target has taken writes of its own.

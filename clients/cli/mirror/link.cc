@@ -85,7 +85,7 @@ Result<Done> Link::read_batch(Side side, std::span<const std::string> keys, std:
     if (!done) return done;
     if (std::abs(skew_us()) > clock_tolerance_us) doubted_skew_us_ = skew_us();
     const TableState& now = states_[place];
-    if (side == Side::source || !term || !now.is_reported) return Done{};
+    if (side == Side::source || !term) return Done{};
     if (now.is_promoted) return promoted_target(target.name);
     if (now.term == *term) return Done{};
     return at_side(side, needs_operator("table " + escape(target.name) +

@@ -129,8 +129,7 @@ Record Lock::inherit(const std::vector<Record>& records) const {
     for (const Record& one : records)
         if (latest == nullptr && one.share.overlaps(share) && one.progress.recoveries && !is_superseded(one, records))
             out.progress.recoveries = std::min(out.progress.recoveries.value_or(INT32_MAX), *one.progress.recoveries);
-    if (const TableState& source = link_.state(Side::source); !out.progress.recoveries && source.is_reported)
-        out.progress.recoveries = source.recoveries;
+    if (!out.progress.recoveries) out.progress.recoveries = link_.state(Side::source).recoveries;
     return out;
 }
 

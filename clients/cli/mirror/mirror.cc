@@ -114,9 +114,7 @@ private:
             if (auto saved = lock_.save(); !saved) return saved;
         }
         if (is_first && !link_.state(Side::target).is_target)
-            link_.host.remark(
-                "(the target cannot refuse other writers or a forgotten mirror until all its nodes and "
-                "mirrors run version 0.12.0 or later)");
+            link_.host.remark("(the target cannot refuse other writers while a mirror of version 0.11.0 is running)");
         // Task::check first reads the feed to its end, and only then takes its snapshot. A snapshot alone could not
         // tell a removal whose tombstone has been purged from a lost key.
         if (job_.task == Task::check && progress().position) progress().needs_copy = true;
@@ -333,7 +331,7 @@ private:
 
     /// `recoveries` is the source's count from before the audit that found nothing at stake.
     void end_stop(std::int32_t recoveries) {
-        if (link_.state(Side::source).is_reported) progress().recoveries = recoveries;
+        progress().recoveries = recoveries;
         if (!std::exchange(lock_.record().stop, {}).reason.empty()) progress().position.reset();
     }
 
@@ -348,12 +346,13 @@ private:
             repair.takes.add(Kind::missing);
         if (before.offers_merge) repair.merges = {Kind::changed, Kind::conflict, Kind::undecidable};
         const bool had_lost_data = has_lost_data_;
-        if (findings)
-            findings = audit([&](const std::vector<DifferingKey>& batch) {
-                std::vector<Step> steps;
-                for (const DifferingKey& key : batch) steps.push_back(step_for(key));
-                return repair.apply(link_, std::move(steps));
-            });
+        for (const bool needs_room : {false, true})
+            if (findings)
+                findings = audit([&](const std::vector<DifferingKey>& batch) {
+                    std::vector<Step> steps;
+                    for (const DifferingKey& key : batch) steps.push_back(step_for(key));
+                    return repair.apply(link_, std::move(steps), needs_room);
+                });
         const auto copied = static_cast<std::size_t>(repair.written + repair.removed);
         link_.host.remark("copied " + counted(copied, "key") + " back to the source");
         has_merged_ = before.offers_merge;
@@ -417,7 +416,6 @@ private:
     /// snapshot.
     Result<Done> remove_strays() {
         link_.set_phase(Phase::removing);
-        const bool shows_tombstones = link_.source.kind != client::TableKind::serial;
         Page page;
         do {
             if (auto listed = link_.list(Side::target, page, false); !listed) return listed;
@@ -426,8 +424,7 @@ private:
             if (!found) return found.failure();
             if (auto safe = check_source(false); !safe) return safe;
             std::erase_if(*found, [](const Entry& entry) { return !entry.values.empty(); });
-            if (auto done = write(std::move(*found), shows_tombstones || link_.state(Side::source).is_reported); !done)
-                return done;
+            if (auto done = write(std::move(*found), true); !done) return done;
         } while (page.next);
         return Done{};
     }

@@ -19,6 +19,7 @@ Step parse_step(const std::string& line, const boost::json::object& object) {
              object.at("seen_removed_us").as_int64()};
     // A line is that of an export, with further members. An import reads no removals, so those get an empty value here.
     const bool is_removal = object.contains("removed");
+    out.grows = object.contains("grows") ? object.at("grows").as_bool() : !is_removal;
     import::Found found = import::record_of(is_removal ? R"({"value":"",)" + line.substr(1) : line, "", "", {});
     if (found.kind != import::Found::Kind::record) throw std::invalid_argument(found.refusal.reason);
     out.wanted.key = std::move(found.record.key);
@@ -38,7 +39,8 @@ std::string plan_line(const Step& step) {
     std::string head = boost::json::serialize(boost::json::object{{"difference", name_of(step.kind)},
                                                                   {"reason", step.reason},
                                                                   {"seen_hash", step.seen_hash},
-                                                                  {"seen_removed_us", step.seen_removed_us}});
+                                                                  {"seen_removed_us", step.seen_removed_us},
+                                                                  {"grows", step.grows}});
     head.back() = ',';
     return head + entry_line(step.wanted).substr(1);
 }
@@ -58,8 +60,9 @@ Result<PlanEnd> read_plan(const std::string& path, const std::function<Result<Do
         try {
             const boost::json::object object = boost::json::parse(line).as_object();
             if (object.contains("plan")) {
-                if (object.at("plan") != json_schema || object.at("steps").as_int64() < steps || file.peek() != EOF)
-                    break;
+                if (object.at("plan").as_int64() > json_schema)
+                    return failed(path + " has the format of a later release: use the version of ashlar that made it");
+                if (object.at("steps").as_int64() < steps || file.peek() != EOF) break;
                 return PlanEnd{text_in(object, "table"), text_in(object, "table_id"), steps};
             }
             step = parse_step(line, object);

@@ -23,11 +23,7 @@ struct Entry : thrift::ScanEntry {
     std::int64_t removed_us = 0;  ///< The time of the key's tombstone, if Table::read() has reported one.
 };
 
-struct TableState : thrift::MirrorState {
-    /// Whether the node reported this state, which requires version 0.12.0 or later. If it did not, only the clock is
-    /// filled in, and it is taken from the local machine.
-    bool is_reported = false;
-};
+using TableState = thrift::MirrorState;
 
 struct Reading {
     std::vector<Entry> entries;  ///< In the order of the keys.
@@ -55,6 +51,8 @@ struct Write : Entry {
     /// Only tells a serial table that the key is a copy, as every write does, and leaves its value and write time
     /// alone.
     bool only_marks = false;
+    bool only_adds = false;         ///< Adds the elements of a set or a map, and removes nothing.
+    bool was_overloaded = false;    ///< An attempt was refused because of a rate limit or an overload.
     Result<Done> outcome = Done{};  ///< ERROR_CONFLICT means that the key must be read again.
 };
 using Writes = std::span<Write* const>;

@@ -1,30 +1,36 @@
 #include "mirror/promotion.h"
 
+#include <ranges>
+
 #include "common/signals.h"
 #include "kit/copy_id.h"
 
 namespace ashlar::cli::mirror {
 namespace {
 
-constexpr std::string_view note_prefix = "promoted:";
+/// Returns the made-up table name under which the promotion note of this table is stored.
+std::string note_name(const std::string& table_id) {
+    return "promoted:" + table_id;
+}
 
-struct PromotionNote {
-    std::string promoted;  ///< The ID of the table that was promoted.
-    std::string source;    ///< The ID of the table that it had been a copy of.
-    std::optional<Fork> fork;
-};
-
-/// Returns nothing for the record of a mirror. No other function tells the two apart.
-std::optional<PromotionNote> as_promotion_note(const Record& record) {
-    if (!record.target.starts_with(note_prefix)) return std::nullopt;
-    return PromotionNote{record.target.substr(note_prefix.size()), record.source, record.fork};
+/// Returns the note of a table's last promotion. A promotion that stores no note leaves the mirror's records in place,
+/// and they serve instead. It is then dated by their last update, which can only make more keys count as conflicts.
+std::optional<Record> last_note(std::vector<Record> records, const std::string& table_id, const TableState& table) {
+    std::optional<Record> stored;
+    for (const Record& one : records)
+        if (one.target == note_name(table_id) && one.fork) stored = one;
+    std::erase_if(records, [&](const Record& one) { return one.target != table_id || !one.is_void(table); });
+    if (records.empty()) return stored;
+    const std::int32_t term = std::ranges::max_element(records, {}, &Record::term)->term;
+    std::erase_if(records, [term](const Record& one) { return one.term != term; });
+    TableState then;
+    then.clock_us = end_of_time_us;
+    for (const Progress& one : records | std::views::transform(&Record::progress))
+        then.clock_us = std::min(then.clock_us, std::max(one.started_us, one.synced_us + one.lag_us));
+    return stored && stored->fork->target_us >= then.clock_us ? stored : promotion_note(std::move(records), then);
 }
 
 }  // namespace
-
-std::string note_name(const std::string& table_id) {
-    return std::string(note_prefix) + table_id;
-}
 
 Record promotion_note(std::vector<Record> records, const TableState& target) {
     Record out;
@@ -49,27 +55,24 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
     return out;
 }
 
-bool is_failback(const std::vector<Record>& source_records, const Record& own) {
-    return std::ranges::any_of(source_records, [&own](const Record& one) {
-        // Also accept an ordinary mirror record, which stays behind if the promotion failed to store its note.
-        const auto note = as_promotion_note(one);
-        if ((note ? note->promoted : one.target) != own.source) return false;
-        return one.source == own.target || std::ranges::find(one.upstream, own.target) != one.upstream.end();
-    });
-}
-
-std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own, const TableState& source) {
+Result<std::optional<Fork>> find_fork(Link& link, const Record& own, RecordStore& at_source, RecordStore& at_target) {
     const auto rank = [](const Fork& fork) { return std::pair(!fork.is_replaced, fork.source_us + fork.target_us); };
     std::optional<Fork> out;
-    for (const Record& record : records) {
-        const auto note = as_promotion_note(record);
-        if (!note || !note->fork) continue;
-        const bool is_reverse = note->promoted == own.source && note->source == own.target;
-        if (note->promoted != own.target && !is_reverse) continue;
+    for (const Side side : {Side::source, Side::target}) {
+        const bool is_reverse = side == Side::source;
+        const TableState& table = link.state(side);
+        if (table.term == 0) continue;
+        const auto records = read_records(link, side, is_reverse ? at_source : at_target);
+        if (!records) return records.failure();
+        const auto note = last_note(*records, is_reverse ? own.source : own.target, table);
+        // Without a note, or if a third table stood between the two, the times are not known.
+        if (note ? is_reverse && std::ranges::count(note->upstream, own.target) != 0 : table.is_promoted)
+            return std::optional(Fork{});
+        if (!note || (is_reverse && note->source != own.target)) continue;
         Fork fork = *note->fork;
         if (is_reverse) std::swap(fork.source_us, fork.target_us);
-        fork.is_lossless = fork.is_lossless && is_reverse;
-        fork.is_failback = is_reverse && source.recoveries <= record.progress.recoveries.value_or(0);
+        fork.is_lossless = fork.is_lossless && is_reverse && link.state(Side::target).is_target;
+        fork.is_failback = is_reverse && table.recoveries <= note->progress.recoveries.value_or(0);
         fork.is_replaced = !is_reverse && note->source != own.source;
         if (!out || rank(fork) > rank(*out)) out = fork;
     }

@@ -1,6 +1,6 @@
 // When a mirror's target is promoted in a failover, a promotion note with the times of the failover is stored in the
-// table `ashlar-mirrors`. A later mirror between the same two tables uses these times to tell which writes both tables
-// have, and which only one of them has.
+// table `ashlar-mirrors`. A later mirror or plan between the same two tables uses these times to tell which writes both
+// tables have, and which only one of them has.
 //
 // A note has the form of a mirror record for a table that does not exist, so that nodes and older mirrors ignore it.
 #pragma once
@@ -9,15 +9,11 @@
 
 namespace ashlar::cli::mirror {
 
-/// Returns the made-up table name under which the promotion note of this table is stored.
-std::string note_name(const std::string& table_id);
 /// Builds the note for a table that is being promoted, from the records of its mirrors. `records` must not be empty.
 Record promotion_note(std::vector<Record> records, const TableState& target);
-/// Whether the new mirror `own` reverses an earlier one, as after a failover. This is the case if its source used to be
-/// a copy of its target, directly or through other mirrors.
-bool is_failback(const std::vector<Record>& source_records, const Record& own);
-/// Returns when the tables of a new mirror diverged, according to the latest note that either cluster has about them.
-std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own, const TableState& source);
+/// Returns when the tables of `own` diverged, or nothing if no promotion links them. The times are 0 if there may have
+/// been a failover whose record is gone. Fails if the records of a promoted table's cluster cannot be read.
+Result<std::optional<Fork>> find_fork(Link& link, const Record& own, RecordStore& at_source, RecordStore& at_target);
 
 /// Waits until new request IDs are later than a mirror's last copies to a serial table, which are dated ahead. Call it
 /// after a table has been opened to clients, and before reporting that.

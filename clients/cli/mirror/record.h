@@ -59,7 +59,7 @@ struct Record {
     std::string key() const { return table + "/" + share.text(); }
     std::string text() const;
     /// Whether the target has been promoted since the record was written.
-    bool is_void(const TableState& target_state) const { return target_state.is_reported && term != target_state.term; }
+    bool is_void(const TableState& target_state) const { return term != target_state.term; }
 
     std::string table;  ///< The name of the target.
     Share share;

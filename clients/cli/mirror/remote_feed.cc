@@ -62,8 +62,6 @@ Result<thrift::ChangesResponse> RemoteFeed::ask(thrift::ChangesRequest request) 
     return std::move(*page);
 } catch (const Fault& fault) {
     if (!fault.is_unanswered()) channel_->move_on();
-    if (fault.kind == Fault::Kind::unknown_call)
-        return failed("a change feed requires version 0.11.0 or later on every node");
     return failure_of(fault);
 }
 

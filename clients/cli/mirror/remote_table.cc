@@ -4,7 +4,6 @@
 
 #include "client/pages.h"
 #include "connection/context.h"
-#include "import/batch.h"
 #include "kit/table_settings.h"
 #include "mirror/difference.h"
 #include "mirror/link.h"
@@ -13,26 +12,12 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-constexpr std::int32_t api_version_of_states = 10;
 /// The largest CRDT that is replaced in a single operation. It is a little below the limit that nodes enforce.
 constexpr std::size_t whole_crdt_bytes_max = 4'000'000;
-
-/// Extracts the table ID from a causal context. It is used to check that a read came from the expected table.
-std::string table_id_in(const std::string& context) {
-    return std::string(opened_context(context).value_or(OpenedContext{}).table_id);
-}
 
 std::string table_id_in(const thrift::MirrorState& state) {
     std::string out;
     for (int shift = 0; shift < 32; shift += 8) out.push_back(static_cast<char>(state.table_id >> shift));
-    return out;
-}
-
-TableState state_in(const thrift::MultiGetResponse& response) {
-    TableState out;
-    static_cast<thrift::MirrorState&>(out) = response.mirror;
-    out.is_reported = response.__isset.mirror;
-    if (!out.is_reported) out.clock_us = import::now_us();
     return out;
 }
 
@@ -55,7 +40,6 @@ Result<Done> RemoteTable::greet() {
         return failed("the node has not joined a cluster, or is too old to report the cluster's ID");
     cluster_id_ = hello->cluster_id;
     session.data.stay_in_cluster(cluster_id_);
-    reports_state_ = hello->api_version >= api_version_of_states;
     const std::int32_t entry_bytes = std::clamp(hello->entry_bytes_max, 0, 1 << 30);
     const std::int32_t fitting = hello->frame_bytes_max / (entry_bytes + 4096);
     entry_bytes_max_ = static_cast<std::size_t>(entry_bytes);
@@ -67,14 +51,15 @@ Result<Done> RemoteTable::greet() {
 Result<Done> RemoteTable::identify() {
     thrift::GetRequest request;
     request.__set_table(name);
-    request.__set_key(probe_key());
+    request.__set_key("-" + std::to_string(probes_++));
     request.__set_options(options);
     const auto found = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::get, request);
     if (!found) return found.failure();
-    table_id_ = table_id_in(found->context);
-    if (table_id_.empty()) return failed("the node's response does not identify table " + escape(name));
+    const auto context = opened_context(found->context);
+    if (!context) return failed("the node's response does not identify table " + escape(name));
+    table_id_ = context->table_id;
     id = cluster_id_ + ":" + kit::hex(table_id_);
-    resolver_tag = opened_context(found->context)->resolver_tag;
+    resolver_tag = context->resolver_tag;
     using client::TableKind;
     kind = found->serial ? TableKind::serial : found->latest_wins ? TableKind::latest_wins : TableKind::keeps_siblings;
     return Done{};
@@ -94,36 +79,23 @@ Result<thrift::MultiGetResponse> RemoteTable::multi_get(std::vector<std::string>
     if (!answer) return answer;
     if (answer->items.size() != request.keys.size())
         return failed("the node returned a different number of keys than requested");
-    reports_state_ = answer->__isset.mirror;
-    if (reports_state_ && table_id_in(answer->mirror) != table_id_) return replaced();
+    if (!answer->__isset.mirror)
+        return failed("the node is too old for a mirror: upgrade it to version 0.15.0 or later");
+    if (table_id_in(answer->mirror) != table_id_) return replaced();
     return answer;
 }
 
-/// Reads the table's state without reading data. For a node before 0.12.0, a key is read to get the table's ID.
-Result<Reading> RemoteTable::read_state() {
-    if (reports_state_) {
-        const auto answer = multi_get({});
-        if (answer && reports_state_) return Reading{{}, state_in(*answer)};
-        if (!answer && answer.failure().error_code != client::api.ERROR_INVALID_REQUEST) return answer.failure();
-    }
-    const std::string key = probe_key();
-    auto reading = read({&key, 1});
-    if (reading) reading->entries.clear();
-    return reading;
-}
-
 Result<Reading> RemoteTable::read(std::span<const std::string> keys) {
-    if (keys.empty()) return read_state();
     Reading out{std::vector<Entry>(keys.size()), {}};
     std::vector<std::size_t> open(keys.size());
     std::iota(open.begin(), open.end(), std::size_t{0});
     // The keys that did not fit into a response are asked for again, for as long as that makes progress.
-    while (!open.empty()) {
+    do {
         std::vector<std::string> asked;
         for (const std::size_t index : open) asked.push_back(keys[index]);
         auto answer = multi_get(std::move(asked));
         if (!answer) return answer.failure();
-        out.state = state_in(*answer);
+        out.state = answer->mirror;
         std::vector<std::size_t> again;
         for (std::size_t i = 0; i < open.size(); ++i) {
             thrift::MultiGetItem& item = answer->items[i];
@@ -133,7 +105,6 @@ Result<Reading> RemoteTable::read(std::span<const std::string> keys) {
                 if (!may_pass(why) || again.size() == open.size()) return why;
                 continue;
             }
-            if (table_id_in(item.context) != table_id_) return replaced();
             Entry& entry = out.entries[open[i]];
             entry.key = keys[open[i]];
             entry.values = std::move(item.values);
@@ -141,7 +112,7 @@ Result<Reading> RemoteTable::read(std::span<const std::string> keys) {
             entry.removed_us = item.removed_us;
         }
         open = std::move(again);
-    }
+    } while (!open.empty());
     return out;
 }
 
@@ -165,11 +136,10 @@ Result<Page> RemoteTable::list(const std::optional<std::string>& page, bool with
 Result<Done> RemoteTable::write(Writes writes, const std::optional<Fence>& fence, const std::string& request_id) {
     WriteRules rules{name, options, request_id, kind == client::TableKind::serial, holds_crdts, entry_bytes_max_, 0};
     rules.options.__isset.mirror_term = false;
-    // A write without a fence is a repair, which must not overwrite a concurrent write. In a last-write-wins table,
-    // only a conditional put ensures that. It also replaces a CRDT atomically, so that an interruption leaves no
-    // tombstone.
-    rules.is_conditional = !fence && kind == client::TableKind::latest_wins;
-    if (!fence && reports_state_) rules.replacement_bytes_max = entry_bytes_max_;
+    // A write without a fence is a repair, which must not undo a concurrent write or removal. It replaces a CRDT
+    // atomically, so that an interruption leaves no tombstone.
+    rules.is_conditional = !fence;
+    if (!fence) rules.replacement_bytes_max = entry_bytes_max_;
     if (fence) rules.options.__set_mirror_term(fence->term);
     if (fence && fence->until_us) {
         rules.options.__set_mirror_until_us(*fence->until_us);

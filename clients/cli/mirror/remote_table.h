@@ -31,17 +31,13 @@ public:
 
 private:
     Result<thrift::MultiGetResponse> multi_get(std::vector<std::string> keys);
-    Result<Reading> read_state();
     Failure replaced() const;
-    /// Returns a key to read when only the table's identity matters. It varies, in case one key's replicas are down.
-    std::string probe_key() { return "-" + std::to_string(probes_++); }
 
     std::string cluster_id_;
     std::string last_request_id_;  ///< A write with this ID is a retry.
     std::string table_id_;         ///< The table's ID, as its causal contexts contain it.
     std::size_t entry_bytes_max_ = 0, frame_bytes_max_ = 0;
-    bool reports_state_ = false;  ///< The node that responded last is of version 0.12.0 or later.
-    std::uint32_t probes_ = 0;
+    std::uint32_t probes_ = 0;  ///< Varies the key that identify() reads, in case one key's replicas are down.
 };
 
 /// Accesses the records of the mirrors that write to the table `target`, or to any table if `target` is empty. A read

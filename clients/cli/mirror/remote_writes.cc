@@ -43,22 +43,24 @@ Result<std::vector<KeyStep>> crdt_steps(const WriteRules& rules, const Entry& en
 Result<std::vector<KeyStep>> steps_of(const WriteRules& rules, const Write& entry) {
     if (entry.only_marks) return std::vector{KeyStep{KeyStep::Kind::mark}};
     if (entry.values.empty()) return std::vector{KeyStep{KeyStep::Kind::remove}};
-    auto out = rules.holds_crdts ? crdt_steps(rules, entry, true) : std::vector<KeyStep>();
+    auto out = rules.holds_crdts ? crdt_steps(rules, entry, !entry.only_adds) : std::vector<KeyStep>();
     const auto is_too_large = [&](const KeyStep& step) {
         return entry.key.size() + step.value.size() > rules.replacement_bytes_max;
     };
-    if (out && std::ranges::any_of(*out, is_too_large)) {
+    if (out && !entry.only_adds && std::ranges::any_of(*out, is_too_large)) {
         out = crdt_steps(rules, entry, false);
         if (out) out->insert(out->begin(), KeyStep{KeyStep::Kind::remove});
     }
     if (!out) return out;
     Versions values = entry.values;
     std::ranges::stable_sort(values, {}, &thrift::VersionValue::written_us);
-    const bool is_conditional = rules.is_conditional || (rules.is_serial && entry.context.empty());
-    const auto kind = is_conditional ? KeyStep::Kind::put_if : KeyStep::Kind::put;
     for (thrift::VersionValue& version : values)
         if (!rules.holds_crdts || crdt_kind(version).empty())
-            out->push_back({kind, std::move(version.value), expiry_of_version(version)});
+            out->push_back({KeyStep::Kind::put, std::move(version.value), expiry_of_version(version)});
+    // Only the first step can have a condition, because it changes the key.
+    const bool is_conditional = rules.is_conditional || (rules.is_serial && entry.context.empty());
+    if (is_conditional && !out->empty() && out->front().kind != KeyStep::Kind::remove)
+        out->front().kind = KeyStep::Kind::put_if;
     return out;
 }
 
@@ -81,8 +83,8 @@ bool is_merged(const WriteRules& rules, const std::string& key, const KeyStep& s
 }
 
 /// Returns the outcome of a write that has failed. If the nodes cannot tell whether they have applied the write, the
-/// key must be read again. The rejection of a mark by a read-only table or a node before 0.15.0 is ignored, because the
-/// key already has the right value.
+/// key must be read again. The rejection of a mark by a read-only table is ignored, because the key already has the
+/// right value.
 Result<Done> outcome_of_failure(const Write& write, const Fault& fault) {
     Failure why = failure_of(fault);
     if (write.only_marks && why.error_code == client::api.ERROR_INVALID_REQUEST) return Done{};

@@ -18,7 +18,7 @@ struct WriteRules {
     std::size_t entry_bytes_max = 0;
     /// The largest CRDT to replace atomically. A larger one is removed and rebuilt, in steps that readers can see.
     std::size_t replacement_bytes_max = 0;
-    bool is_conditional = false;  ///< A value is stored only if the key still has the entry's context.
+    bool is_conditional = false;  ///< Values are stored only if the key still has the entry's context.
 };
 
 /// In a serial table, a write with an empty context is applied only if its key does not exist.

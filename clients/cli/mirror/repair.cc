@@ -15,6 +15,12 @@ std::uint64_t dated_hash_of(const Entry& entry) {
     return out;
 }
 
+std::size_t bytes_of(const Entry& entry) {
+    std::size_t out = 0;
+    for (const thrift::VersionValue& version : entry.values) out += entry.key.size() + version.value.size();
+    return out;
+}
+
 /// Returns the time of the key's tombstone, or 0 if it has none. An undated tombstone counts as very old.
 std::int64_t tombstone_us(const Entry& entry) {
     return entry.values.empty() && has_history(entry) ? std::max<std::int64_t>(entry.removed_us, 1) : 0;
@@ -26,15 +32,11 @@ std::variant<std::monostate, Skip, Entry> write_for(const Link& link, Entry want
     fit_to_table(wanted.values, link.source.kind, link.state(Side::source).clock_us);
     if (is_mirrored(wanted.values, found.values)) return {};
     if (wanted.values.empty() != is_removal) return Skip::expired;
-    if (!merges) {
-        wanted.context = context_to_replace(found, link.source.kind);
-        return wanted;
-    }
+    wanted.context = context_to_replace(found, link.source.kind);
+    if (!merges) return wanted;
     const auto gap = gap_between(found, wanted);
     if (!gap) return Skip::unmergeable;
     if (gap->missing.empty()) return {};
-    // Without a causal context, the write only adds the missing elements and removes nothing.
-    wanted.context.clear();
     wanted.values.front().value = gap->missing;
     return wanted;
 }
@@ -53,7 +55,8 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
     std::vector<Entry> replaced;
     for (std::size_t i = 0; i < steps.size(); ++i) {
         const Entry& now = (*found)[i];
-        auto write = write_for(link, steps[i].wanted, now, !repair.takes.has(steps[i].kind));
+        const bool merges = !repair.takes.has(steps[i].kind);
+        auto write = write_for(link, steps[i].wanted, now, merges);
         if (std::holds_alternative<std::monostate>(write)) {
             ++repair.unchanged;
         } else if (dated_hash_of(now) != steps[i].seen_hash || tombstone_us(now) > steps[i].seen_removed_us) {
@@ -62,6 +65,7 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
             skip(keys[i], *why);
         } else {
             open.push_back(&writes.emplace_back(std::get<Entry>(std::move(write))));
+            writes.back().only_adds = merges;
             replaced.push_back(now);
         }
     }
@@ -69,8 +73,9 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
     if (auto saved = link.host.save(replaced); !saved) return saved;
     if (auto sent = write_persistently(link, nullptr, open); !sent) return sent;
     for (const Write& write : writes) {
-        if (!write.outcome) {
-            // The retry of a conditional write is refused if its first attempt was applied.
+        // The retry of a conditional write is refused if its first attempt was applied. Of several siblings, only the
+        // first is written conditionally.
+        if (!write.outcome || write.values.size() > 1) {
             const auto after = link.read(Side::source, {&write.key, 1});
             if (!after) return after.failure();
             if (!is_mirrored(write.values, after->front().values)) {
@@ -80,20 +85,31 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
         }
         ++(write.values.empty() ? repair.removed : repair.written);
     }
-    return Done{};
+    // Grow the batches quickly until the table is overloaded, and from then on slowly and with pauses.
+    const bool was_overloaded = std::ranges::any_of(writes, &Write::was_overloaded);
+    const std::size_t size = repair.batch_keys;
+    repair.batch_keys = was_overloaded ? (size + 1) / 2 : size + 1 + (repair.is_yielding ? size / 16 : size);
+    repair.batch_keys = std::min(repair.batch_keys, link.source.batch_max);
+    repair.is_yielding = was_overloaded || (repair.is_yielding && repair.batch_keys < link.source.batch_max);
+    if (repair.is_yielding) link.host.pause(yield_ms);
+    return link.keep_alive();
 }
 
 }  // namespace
 
 Step step_for(const DifferingKey& key) {
-    return {key.difference.kind, key.difference.reason, key.target, dated_hash_of(key.source),
-            tombstone_us(key.source)};
+    return {key.difference.kind,       key.difference.reason,    key.target,
+            dated_hash_of(key.source), tombstone_us(key.source), bytes_of(key.target) > bytes_of(key.source)};
 }
 
-Result<Done> Repair::apply(Link& link, std::vector<Step> steps) {
-    std::erase_if(steps, [this](const Step& step) { return !takes.has(step.kind) && !merges.has(step.kind); });
-    for (const auto batch : batches_of(std::span(steps), link.source)) {
+Result<Done> Repair::apply(Link& link, std::vector<Step> steps, bool needs_room) {
+    std::erase_if(steps, [&](const Step& step) {
+        return takes.has(step.kind) ? step.grows != needs_room : !merges.has(step.kind) || !needs_room;
+    });
+    for (std::span<const Step> left = steps; !left.empty();) {
         if (link.host.is_interrupted()) return failed("interrupted");
+        const auto batch = left.first(std::min({left.size(), batch_keys, link.source.batch_max}));
+        left = left.subspan(batch.size());
         if (auto done = repair_batch(link, batch, *this); !done) return done;
     }
     return Done{};

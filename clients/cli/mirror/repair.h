@@ -18,6 +18,7 @@ struct Step {
     /// The source's state: a hash of its values and their write times, and the time of its tombstone.
     std::uint64_t seen_hash = 0;
     std::int64_t seen_removed_us = 0;
+    bool grows = false;  ///< The wanted values are larger than the source's, so a full table would refuse them.
 };
 
 Step step_for(const DifferingKey& key);
@@ -35,8 +36,8 @@ enum class Skip : std::uint8_t { changed, expired, unmergeable };
 inline constexpr std::array skip_names{"changed", "expired", "unmergeable"};
 
 struct Repair {
-    /// Applies those steps that have one of the chosen kinds.
-    Result<Done> apply(Link& link, std::vector<Step> steps);
+    /// Applies the steps of the chosen kinds that either need room or do not. Apply all of the latter first.
+    Result<Done> apply(Link& link, std::vector<Step> steps, bool needs_room);
 
     Kinds takes = {};   ///< These keys get the target's state.
     Kinds merges = {};  ///< Of these, the sets and maps get the elements that only the target has.
@@ -45,6 +46,8 @@ struct Repair {
     std::int64_t unchanged = 0;  ///< Keys that already had the wanted state.
     /// Keys that have changed since the comparison, whose values at the target have expired, or that cannot be merged.
     std::int64_t skipped = 0;
+    std::size_t batch_keys = 8;  ///< Rises with each batch, and is halved if the table is overloaded.
+    bool is_yielding = false;    ///< The table has been overloaded, so there is a pause before each batch.
 };
 
 }  // namespace ashlar::cli::mirror

@@ -114,46 +114,9 @@ Result<bool> inspect_target(Remotes& remotes, Link& link) {
     }
 }
 
-/// Returns the times at which the two tables diverged in a failover, or nothing if no promotion note (see promotion.h)
-/// is found.
-Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record& own) {
-    std::vector<Record> notes;
-    for (const Side side : {Side::source, Side::target}) {
-        if (link.state(side).term == 0) continue;
-        const RemoteTable& table = side == Side::source ? remotes.source : remotes.target;
-        RemoteRecords store(table.session, note_name(table.id));
-        const auto records = read_records(link, side, store);
-        if (records) notes.insert(notes.end(), records->begin(), records->end());
-        if (!records && records.failure().error_code != client::api.ERROR_NOT_AUTHORIZED) return records.failure();
-    }
-    return fork_in(notes, own, link.state(Side::source));
-}
-
-/// Like find_fork(), but for a target that has not been demoted and so may still take writes. Returns nothing unless
-/// the source may once have been a mirror of the target, in which case this mirror reverses a failover.
-Result<std::optional<Fork>> find_undemoted_fork(Remotes& remotes, Link& link, const Record& own) {
-    std::optional<Fork> out;
-    if (remotes.may_read_source_records) {
-        const auto records = read_records(link, Side::source, remotes.source_records);
-        if (!records) return records.failure();
-        if (!is_failback(*records, own)) return out;
-        out = fork_in(*records, own, link.state(Side::source));
-    } else if (!link.state(Side::source).is_promoted) {
-        return out;
-    }
-    if (!out) out.emplace();
-    out->is_lossless = false;
-    return out;
-}
-
-/// Only a mirror target has records, unless its nodes are too old to say what it is.
-bool may_have_mirror(const Link& link) {
-    return link.state(Side::target).is_target || !link.state(Side::target).is_reported;
-}
-
 Result<Baseline> find_baseline(const Share& share, Remotes& remotes, Link& link) {
     const TableState target = link.state(Side::target);
-    const auto records = may_have_mirror(link) ? read_records(link) : std::vector<Record>();
+    const auto records = target.is_target ? read_records(link) : std::vector<Record>();
     if (!records) return records.failure();
     std::optional<Baseline> out;
     for (const Record& record : *records) {
@@ -167,11 +130,12 @@ Result<Baseline> find_baseline(const Share& share, Remotes& remotes, Link& link)
     Record own;
     own.source = remotes.source.id;
     own.target = remotes.target.id;
-    const auto fork = find_fork(remotes, link, own);
+    const auto fork = find_fork(link, own, remotes.source_records, remotes.target_records);
     if (!fork) return fork.failure();
-    if (!(own.fork = *fork)) return Baseline{};
+    // A restored backup is the only kind of copy that has no records.
+    if (!*fork && !target.is_target) return Baseline{};
+    own.fork = fork->value_or(Fork{});
     own.fork->ended_us = end_of_time_us;
-    own.fork->is_lossless = own.fork->is_lossless && target.is_target;
     own.progress.is_forked = true;
     return baseline_of(own, link);
 }
@@ -192,7 +156,8 @@ Remotes::Remotes(const follow::Options& wanted, Session& at_source, Session& at_
       target(at_target, wanted.into_table, {}),
       feed(source, wanted.share),
       records(at_target, wanted.into_table),
-      source_records(at_source, "") {}
+      source_records(at_source, ""),
+      target_records(at_target, "") {}
 
 Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link) {
     std::vector<std::string> upstream;
@@ -216,10 +181,8 @@ Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link) {
         if (std::ranges::find(upstream, remotes.target.id) == upstream.end()) continue;
         return needs_operator(
             "the source is itself a mirror of the target, and a mirror works in one direction only. To reverse it "
-            "after a failover, " +
-            (source.is_reported ? "run `ashlar table promote " + escape(remotes.source.name) + "`"
-                                : "stop the other mirror and run " + forget_command(record.table)) +
-            " at the source");
+            "after a failover, run `ashlar table promote " +
+            escape(remotes.source.name) + "` at the source");
     }
     return upstream;
 }
@@ -230,15 +193,17 @@ Result<Done> open_table(Link& link, Side side, RemoteTable& table) {
     return done ? link.refresh(side) : done;
 }
 
-Result<Findings> compare_remotes(const Share& share, Remotes& remotes, Link& link, const DifferenceHandler& on_batch) {
+Result<Baseline> open_comparison(const Share& share, Remotes& remotes, Link& link) {
     auto done = open_source(remotes, link);
     if (done) done = open_table(link, Side::target, remotes.target);
     if (done) done = check_distinct(remotes);
-    auto baseline = done ? find_baseline(share, remotes, link) : done.failure();
-    if (!baseline) return baseline.failure();
-    baseline->is_for_plan = true;
-    auto findings =
-        compare_tables(link, *baseline, on_batch, may_have_mirror(link) ? std::optional(share) : std::nullopt);
+    return done ? find_baseline(share, remotes, link) : done.failure();
+}
+
+Result<Findings> compare_remotes(const Share& share, Link& link, Baseline baseline, const DifferenceHandler& on_batch) {
+    baseline.is_for_plan = true;
+    auto findings = compare_tables(link, baseline, on_batch,
+                                   link.state(Side::target).is_target ? std::optional(share) : std::nullopt);
     return findings || link.check_clocks() ? findings
                                            : failed("cannot compare the tables " + findings.failure().sentence);
 }
@@ -284,11 +249,9 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     const bool is_new = std::ranges::all_of(*records, [&state](const Record& one) { return one.is_void(state); });
     if (*is_filled && is_new && !state.is_target && !wanted.force)
         return failed("the target table " + escape(target.name) +
-                      " already has keys, which a mirror would replace or remove: pass --force if that is intended" +
-                      (state.is_reported
-                           ? ". To have them checked against the source first, run `ashlar table demote " +
-                                 escape(target.name) + "` at the target instead"
-                           : ""));
+                      " already has keys, which a mirror would replace or remove: pass --force if that is intended. "
+                      "To have them checked against the source first, run `ashlar table demote " +
+                      escape(target.name) + "` at the target instead");
 
     Record own;
     own.table = target.name;
@@ -302,7 +265,7 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     // at every restart, and it must not keep allowing the target to be overwritten.
     own.is_forced = wanted.force && is_new && !state.is_target;
     if (is_new && (state.is_target || (own.is_forced && !target.id.empty()))) {
-        const auto fork = state.is_target ? find_fork(remotes, link, own) : find_undemoted_fork(remotes, link, own);
+        const auto fork = find_fork(link, own, remotes.source_records, remotes.target_records);
         if (!fork) return fork.failure();
         own.fork = *fork;
         if (!own.fork && state.is_target && (state.term != 0 || upstream_term != 0)) own.fork.emplace();

@@ -15,14 +15,15 @@ struct Remotes {
     RemoteTable source, target;
     RemoteFeed feed;
     RemoteRecords records;
-    RemoteRecords source_records;  ///< The records of all mirrors into the source's cluster.
+    RemoteRecords source_records, target_records;  ///< The records of all tables of each cluster.
     bool may_read_source_records = true;
 };
 
 /// Connects to a table that must exist.
 Result<Done> open_table(Link& link, Side side, RemoteTable& table);
-/// Looks up both tables and what their mirror or a promotion has recorded, and compares them. Nothing is changed.
-Result<Findings> compare_remotes(const Share& share, Remotes& remotes, Link& link, const DifferenceHandler& on_batch);
+/// Looks up both tables, and what their mirror or a promotion has recorded about their common past.
+Result<Baseline> open_comparison(const Share& share, Remotes& remotes, Link& link);
+Result<Findings> compare_remotes(const Share& share, Link& link, Baseline baseline, const DifferenceHandler& on_batch);
 /// Describes how the target's settings differ from the source's, apart from its replicas. It gives up quickly.
 Result<std::string> other_settings(Remotes& remotes);
 /// Checks and prepares both tables, and returns a new record for this mirror, with no lock holder or progress yet.

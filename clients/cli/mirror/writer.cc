@@ -12,6 +12,8 @@ namespace {
 /// clients.
 constexpr int rounds_max = 10;
 constexpr std::size_t shown_key_bytes = 80;
+/// How long a repair waits for a table's quota to notice the keys that have been removed.
+constexpr std::chrono::seconds quota_patience(10);
 
 Failure about_key(const Entry& entry, Failure why) {
     why.sentence = "cannot write the key " + preview(entry.key, shown_key_bytes) + ": " + why.sentence;
@@ -35,6 +37,7 @@ std::string copy_id_for(Link& link, Side side) {
 Result<Done> write_persistently(Link& link, Lock* lock, std::vector<Write*> open) {
     const Side side = lock != nullptr ? Side::target : Side::source;
     const std::string request_id = link.host.new_request_id();
+    const Time began = link.host.now();
     std::optional<Failure> no_space;
     const auto done = link.persist(side, [&]() -> Result<Done> {
         if (auto held = lock != nullptr ? lock->renew() : Done{}; !held) return held;
@@ -46,10 +49,17 @@ Result<Done> write_persistently(Link& link, Lock* lock, std::vector<Write*> open
         if (auto sent = table.write(open, fence, is_serial ? copy_id_for(link, side) : request_id); !sent) return sent;
         for (Write* write : std::exchange(open, {})) {
             if (write->outcome) continue;
-            const Failure why = about_key(*write, write->outcome.failure());
+            Failure why = about_key(*write, write->outcome.failure());
             // If the value has expired in transit, the next read of the target shows what is left to do.
             const bool has_expired = why.reason == client::api.REASON_ALREADY_EXPIRED;
-            if (why.error_code == client::api.ERROR_NO_SPACE) {
+            const bool is_full = why.error_code == client::api.ERROR_NO_SPACE;
+            const bool is_overloaded = why.error_code == client::api.ERROR_OVERLOADED;
+            write->was_overloaded = write->was_overloaded || is_overloaded;
+            if (lock == nullptr && (is_overloaded || (is_full && link.host.now() < began + quota_patience))) {
+                why.error_code = client::api.ERROR_OVERLOADED;
+                why.retry_after_ms = yield_ms;
+                open.emplace_back(write)->outcome = why;
+            } else if (is_full) {
                 no_space = why;
             } else if (may_pass(why)) {
                 open.push_back(write);

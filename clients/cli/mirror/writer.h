@@ -12,6 +12,9 @@
 
 namespace ashlar::cli::mirror {
 
+/// How long a repair leaves an overloaded table to its applications. A rate limit allows bursts of this length.
+inline constexpr std::int32_t yield_ms = 1000;
+
 /// Sends writes, and retries transient failures. Unless the table is serial, a retry keeps its request ID, so that a
 /// delayed first attempt cannot become a sibling of the retry. Each outcome then says that the write was acknowledged,
 /// or why its key must be read again. Fails with ERROR_NO_SPACE if the table is full. It writes to the target under the

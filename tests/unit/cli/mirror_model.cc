@@ -24,7 +24,6 @@ World::World(std::uint64_t seed, Bug bug)
       is_chained_(seed % 5 == 0),
       has_sound_source_(seed % 7 < 2) {
     source_.state.is_target = is_chained_;
-    source_.state.is_reported = target_.state.is_reported = true;
     may_promote_ = chance(4);
 }
 
@@ -164,12 +163,19 @@ void World::purge_tombstones(Cluster& cluster) {
     }));
 }
 
+void World::touch_at_source(const std::string& key) {
+    const auto found = source_.cells.find(key);
+    if (found == source_.cells.end() || found->second.expires_us <= now_us_ + source_.skew_us) return;
+    found->second.expires_us = std::max(found->second.expires_us, now_us_ + hour_us);
+    log_.emplace_back(key, now_us_);
+}
+
 void World::pause_mirror() {
     for (int i = 0; i < 10; ++i) {
         now_us_ += below(20 * second_us);
         const std::string key = kit::text("k", below(model_keys));
-        if (!last_copies_.contains(key))
-            write_at_source(key, chance(2) ? std::nullopt : std::optional(std::to_string(++versions_)), 0);
+        const auto value = chance(2) ? std::nullopt : std::optional(std::to_string(++versions_));
+        if (!last_copies_.contains(key)) write_at_source(key, value, value && chance(2) ? now_us_ + hour_us : 0);
     }
     purge_tombstones(source_);
     ++log_generation_;
@@ -215,40 +221,79 @@ void World::reconcile() {
     is_return_chosen_ = chance(3);
     if (is_return_chosen_) takes |= Kinds{Kind::removed, Kind::missing, Kind::conflict, Kind::undecidable};
     Repair repair{takes};
-    for (int attempt = 0; attempt < 3 && !run([&](Link& link) { return repair.apply(link, plan); }); ++attempt)
-        ++events["resumed plan"];
+    const auto apply = [&](Link& link) {
+        const auto done = repair.apply(link, plan, false);
+        return done ? repair.apply(link, plan, true) : done;
+    };
+    for (int attempt = 0; attempt < 3 && !run(apply); ++attempt) ++events["resumed plan"];
     events["skipped key"] += static_cast<int>(repair.skipped);
     is_return_chosen_ = false;
 }
 
+void World::look_for_fork(const Record& first_mirror, const Record& note) {
+    Process process(*this);
+    ModelTable source(process, source_), target(process, target_);
+    Link link({source, target, process, process, process});
+    if (!link.refresh(Side::source) || !link.refresh(Side::target)) return violate("a table cannot be read");
+    Record own;
+    own.source = "target";
+    own.target = "source";
+    ModelRecords records, none;
+    if (chance(4)) {
+        ++events["unreadable promotion record"];
+        if (chance(2))
+            records.entries->emplace_back().values.emplace_back().value = note.text().substr(0, 20);
+        else
+            records.entries = refusal_with(client::api.ERROR_NOT_AUTHORIZED);
+        if (find_fork(link, own, records, none)) violate("an unreadable promotion record was taken for an answer");
+        records.entries = std::vector<Entry>();
+    }
+    const auto unknown = find_fork(link, own, none, none);
+    if (!unknown || !*unknown || (*unknown)->source_us != 0) violate("a missing promotion record was not noticed");
+    const bool has_note = !chance(3);
+    events["promotion without a note"] += !has_note;
+    records.add(has_note ? note : first_mirror);
+    const auto fork = find_fork(link, own, records, none);
+    fork_ = fork ? fork->value_or(Fork{}) : Fork{};
+    if (fork_->source_us == 0 || fork_->target_us == 0) violate("the times of the promotion were not found");
+}
+
 std::string World::run_failback() {
     has_faults_ = is_chained_ = source_.state.is_target = false;
-    for (std::int64_t i = 0; i < model_keys; ++i) write_at_source(kit::text("k", i), kit::text("first ", i), 0);
+    for (std::int64_t i = 0; i < model_keys; ++i)
+        write_at_source(kit::text("k", i), kit::text("first ", i), chance(2) ? now_us_ + hour_us : 0);
     pause_mirror();
+    // The sessions expire at the old source while it is away, but are extended in the promoted table.
+    const std::array<std::string, 2> sessions{"session 1", "session 2"};
+    for (const std::string& key : sessions) write_at_source(key, key, now_us_ + 250 * second_us);
     now_us_ += second_us;
     if (!run_process(Task::catch_up)) return "the first mirror has failed";
     const auto mirrored = source_.cells;
     pause_mirror();
-    Record note = promotion_note({*stored_record()}, [this] {
-        TableState state = target_.state;
-        state.clock_us = ++now_us_;
-        return state;
-    }());
+    const Record first_mirror = *stored_record();
+    target_.state.clock_us = ++now_us_;
+    const Record note = promotion_note({first_mirror}, target_.state);
 
     std::swap(source_, target_);
     source_.state.is_target = false;
-    target_.state.is_target = true;
+    target_.state.is_target = source_.state.is_promoted = true;
+    source_.state.term = 1;
     source_.skew_us = below(30 * second_us);
     record_.reset();
     log_.clear();
     history_.clear();
     removed_.clear();
-    Record own;
-    own.source = "target";
-    own.target = "source";
-    fork_ = fork_in({note}, own, source_.state);
+    for (const std::string& key : sessions) touch_at_source(key);
+    look_for_fork(first_mirror, note);
     pause_mirror();
+    if (chance(2)) purge_tombstones(target_);
     std::map<std::string, std::optional<std::string>> unmirrored;
+    std::int64_t purged_removals = 0;
+    for (const auto& [key, cell] : mirrored) {
+        if (!cell.value || target_.cells.contains(key) || history_.contains(key)) continue;
+        ++purged_removals;
+        ++events[cell.expires_us != 0 ? "purged removal of a value with a TTL" : "purged removal"];
+    }
     for (const auto& [key, cell] : target_.cells) {
         if (mirrored.contains(key) && mirrored.at(key).version == cell.version) continue;
         like_lost_.insert(key);
@@ -256,9 +301,14 @@ std::string World::run_failback() {
         if (cell.value) last_copies_.insert(key);
     }
     history_.clear();
-    fork_.value().ended_us = ++now_us_;
+    now_us_ += 250 * second_us;
+    fork_->ended_us = now_us_;
 
-    if (!run_process(Task::catch_up) && !run_process(Task::copy_back)) {
+    const bool has_stopped = !run_process(Task::catch_up);
+    if (const auto counts = stored_record()->stop.counts;
+        (has_stopped ? counts.at(static_cast<std::size_t>(Kind::surplus)) : 0) != purged_removals)
+        violate("the stop does not name the removals whose tombstones have been purged");
+    if (has_stopped && !run_process(Task::copy_back)) {
         ++events["conflict in a failback"];
         accepting_ = stored_record()->stop.id;
         if (!run_process(Task::accept_loss, accepting_)) violate("the loss was not accepted");
@@ -266,6 +316,8 @@ std::string World::run_failback() {
     if (!run_process(Task::catch_up)) violate("the reverse mirror did not catch up");
     for (const auto& [key, value] : unmirrored)
         if (value_in(source_, key) != value) violate("the last change of " + key + " was not rescued");
+    for (const std::string& key : sessions)
+        if (value_in(source_, key) != key || value_in(target_, key) != key) violate(key + " was lost after a touch");
     return violation_;
 }
 
@@ -290,7 +342,7 @@ void World::lose_source_data(bool recovers) {
             source_.cells.erase(key);
         if (latest.value && value_in(target_, key) == latest.value) last_copies_.insert(key);
         const bool has_tombstone = target_.cells.contains(key) && !value_in(target_, key);
-        if (has_sound_target_ && !latest.value && has_tombstone && goes_back && earlier.expires_us == 0 &&
+        if (has_sound_target_ && !latest.value && has_tombstone && goes_back &&
             earlier.written_us < mirrored_until_us) {
             ++events["lost removal"];
             last_copies_.insert(key);

@@ -65,6 +65,7 @@ public:
 private:
     class Process;
     class ModelTable;
+    class ModelRecords;
 
     /// Called before each call of `process`. Advances the time, and may write to the source or start a fault.
     void tick(Process& process);
@@ -83,6 +84,10 @@ private:
     /// Lets the application write for some minutes without a mirror, after which the feed has to begin a snapshot.
     void pause_mirror();
     void purge_tombstones(Cluster& cluster);
+    /// Extends the TTL of the source's value, if it has one, without changing its write time.
+    void touch_at_source(const std::string& key);
+    /// Looks for the record of the promotion, which may be intact, unreadable, gone, or only that of the first mirror.
+    void look_for_fork(const Record& first_mirror, const Record& note);
     /// Checks a write that a plan or one of its short forms is about to make.
     void check_repair(const Cluster& cluster, const std::string& key, const Cell& cell);
     std::optional<Record> stored_record() const;

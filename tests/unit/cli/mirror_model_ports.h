@@ -170,6 +170,23 @@ public:
     std::set<std::string> delivered;  ///< The values that the feed has passed to this process.
 };
 
+/// The records of a cluster in which a table was promoted.
+class World::ModelRecords final : public RecordStore {
+public:
+    Result<std::vector<Entry>> read() override { return entries; }
+    Result<std::optional<std::string>> store(const std::string&, const std::string&, const std::string&, std::int32_t,
+                                             bool) override {
+        return refusal_with(client::api.ERROR_NOT_AUTHORIZED);
+    }
+    void add(const Record& record) {
+        Entry& entry = entries->emplace_back();
+        entry.key = record.key();
+        entry.values.emplace_back().value = record.text();
+    }
+
+    Result<std::vector<Entry>> entries = std::vector<Entry>();
+};
+
 class World::ModelTable final : public Table {
 public:
     ModelTable(Process& process, Cluster& cluster) : process_(process), world_(process.world), cluster_(cluster) {

@@ -47,24 +47,30 @@ TEST(MirrorModel, NeverOverwritesTheOnlyCopyOfLostDataAndReportsACorrectRecovery
 }
 
 TEST(MirrorModel, AFailbackRescuesEveryUnmirroredChangeAndBringsNoRemovedKeyBack) {
-    int conflicts = 0;
+    std::map<std::string, int> events;
     for (std::uint64_t seed = 1; seed <= 300; ++seed) {
         World world(seed, Bug::none);
         EXPECT_EQ(world.run_failback(), "") << "seed " << seed;
-        conflicts += world.events["conflict in a failback"];
+        for (const auto& [name, count] : world.events) events[name] += count;
     }
-    EXPECT_GT(conflicts, 10);
+    for (const char* name : {"conflict in a failback", "purged removal", "purged removal of a value with a TTL",
+                             "unreadable promotion record", "promotion without a note"})
+        EXPECT_GT(events[name], 10) << name;
 }
 
 TEST(MirrorModel, TheSimulationDetectsEachInjectedBug) {
-    for (const Bug bug : {Bug::ignores_leases, Bug::ignores_promotions, Bug::is_always_caught_up, Bug::hides_recoveries,
-                          Bug::invents_tombstones, Bug::hides_clocks, Bug::hides_lost_nodes, Bug::hides_connections,
-                          Bug::hides_removals, Bug::hides_upstream, Bug::saves_nothing, Bug::hides_source_tombstones,
-                          Bug::backdates_removals}) {
+    for (const Bug bug :
+         {Bug::ignores_leases, Bug::ignores_promotions, Bug::is_always_caught_up, Bug::hides_recoveries,
+          Bug::invents_tombstones, Bug::hides_clocks, Bug::hides_lost_nodes, Bug::hides_connections,
+          Bug::hides_upstream, Bug::saves_nothing, Bug::hides_source_tombstones, Bug::backdates_removals}) {
         std::uint64_t seed = 1;
         while (seed <= 1000 && World(seed, bug).run().empty()) ++seed;
         EXPECT_LE(seed, 1000u) << "bug " << static_cast<int>(bug);
     }
+    // Without the target's tombstones a mirror stops anyway, but a failback cannot rescue the lost removals.
+    std::uint64_t seed = 1;
+    while (seed <= 100 && World(seed, Bug::hides_removals).run_failback().empty()) ++seed;
+    EXPECT_LE(seed, 100u);
 }
 
 Result<std::vector<Record>> records_in(const std::string& text) {
@@ -146,8 +152,16 @@ TEST(MirrorDifference, DistinguishesDataLossAtTheSourceFromNewWrites) {
     Entry expiring = copy;
     expiring.values.front().__set_expires_us(210'000'000);
     EXPECT_FALSE(difference_of(no_trace, expiring, mirrored).overwrites);
-    EXPECT_FALSE(difference_of(removed_at(150), copy, mirrored).is_inferred);
-    EXPECT_TRUE(difference_of(removed_at(0), copy, mirrored).is_inferred);
+}
+
+TEST(MirrorDifference, AnOldValueWithATtlIsNewOnlyIfTheCopyCannotHaveRemovedIt) {
+    Entry session = entry_with("a", 40);
+    session.values.front().__set_expires_us(900'000'000);
+    EXPECT_EQ(kind_of(mirrored, session, no_trace), "surplus");
+    EXPECT_EQ(kind_of(failback, session, no_trace), "surplus");
+    EXPECT_EQ(kind_of(failback, session, removed_at(101)), "lost-removal");
+    EXPECT_EQ(kind_of(failback, session, removed_at(30)), "new") << "the promoted table has extended the TTL";
+    EXPECT_EQ(kind_of(mirrored, session, removed_at(50)), "undecidable") << "either a lost removal, or a touch";
 }
 
 TEST(MirrorDifference, AFailbackReportsConflictsOnlyForWritesThatMayNotHaveBeenMirrored) {
