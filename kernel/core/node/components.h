@@ -93,7 +93,8 @@ struct Node::Components {
     tables::HybridClock stamps;
     tables::EntryCheck entries;
     tables::PastActors past_actors;
-    request::RequestMemory requests;
+    request::RequestMemory requests{parts.limits.request_id_bytes};
+    const std::shared_ptr<request::MemoryPools> memory = std::make_shared<request::MemoryPools>(parts.limits);
     bool reads_more = false;     ///< Whether the epoch that is being stored makes this node serve more partitions.
     const std::uint64_t run_id;  ///< A random number drawn at this start.
     request::RangeReader range_reader{engine, works, parts.limits};

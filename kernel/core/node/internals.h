@@ -34,6 +34,7 @@ struct ProtocolParts {
     const tables::EpochFence& fence;
     tables::GroupCommit& syncs;
     tables::HintStore& hints;
+    request::MemoryPools& memory;
     tables::MissingRanges& missing;
     ledger::Changes& changes;
     request::SettingChanges::Propose propose;

@@ -74,6 +74,7 @@ ProtocolParts Node::protocol_parts() {
             c.fence,
             c.commits,
             c.hints,
+            *c.memory,
             c.missing,
             c.changes,
             c.propose(),

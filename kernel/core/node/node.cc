@@ -205,7 +205,8 @@ Facts Node::facts() const {
                  components.members.refused(),
                  components.members.used(),
                  components.changes.state().has_handed_over,
-                 components.can_deliver_hints()};
+                 components.can_deliver_hints(),
+                 components.memory->reserved_bytes()};
 }
 
 }  // namespace ashlar::node

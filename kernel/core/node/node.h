@@ -84,6 +84,7 @@ struct Facts {
     member::Resolvers resolvers_used;       ///< The conflict resolvers of all tables.
     bool has_handed_over = false;           ///< See ledger::State::has_handed_over.
     bool can_deliver_hints = true;          ///< False for a former member, whose hints the replicas refuse.
+    std::uint64_t reserved_bytes = 0;       ///< The memory that requests have reserved (request/memory_pools.h).
 };
 
 struct Controls;

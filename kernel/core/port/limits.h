@@ -20,9 +20,9 @@ struct Limits {
     std::uint64_t scan_bytes = 64ull << 20;  ///< The memory for clients' scans. Other nodes' scans get the same amount.
     std::uint32_t scan_threads = 16;  ///< The reading threads that scans may occupy, which follows from threads.read.
     std::uint32_t requests_in_flight = 10'000;  ///< The maximum number of requests waiting for the disk or peers.
-    /// The memory for entries above ordinary_bytes() in unfinished requests. The results that wait in batches get the
-    /// same amount. It follows from the node's memory, and is not a setting.
-    std::uint64_t large_bytes = 50ull << 20;
+    // The next two amounts of memory are not settings, but come from the memory plan (host/startup/memory_plan.h).
+    std::uint64_t large_bytes = 200ull << 20;       ///< For entries above ordinary_bytes() in unfinished requests.
+    std::uint64_t request_id_bytes = 104ull << 20;  ///< For the IDs of recent writes, by which retries are recognised.
     /// No backup starts with less free disk space, because its checkpoint retains files that compaction replaces.
     std::uint64_t backup_room_bytes = 0;
     std::uint64_t hint_bytes = 1ull << 30;  ///< The space for hints.
@@ -53,8 +53,8 @@ struct Limits {
     std::uint32_t group_keys_warn = 100'000;   ///< The status warns of a key group with this many keys.
     std::uint64_t group_bytes_warn = 100 << 20;  ///< The status warns of a key group of this size.
 
-    /// An entry above this size needs more memory than requests_in_flight allows for, usually because of its siblings.
-    std::uint64_t ordinary_bytes() const { return 2 * std::uint64_t{entry_bytes}; }
+    /// Every request in flight has memory for an entry of this size, which does not grow with `entry_bytes`.
+    std::uint64_t ordinary_bytes() const { return 2 * std::uint64_t{std::min(entry_bytes, Limits{}.entry_bytes)}; }
     /// The limit for a key and a value that was merged from siblings, which is what the key could hold as siblings.
     std::uint32_t merged_bytes() const {
         const std::uint64_t as_siblings = std::uint64_t{entry_bytes} * siblings_refuse;

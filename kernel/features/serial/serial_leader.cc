@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "kit/text.h"
+#include "request/replica/send_queue_rules.h"
 
 namespace ashlar::serial {
 namespace {
@@ -28,7 +29,7 @@ bool has_sound_times(const SerialRequest& request) {
 SerialLeader::SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t run_id, AnswerHere answer_here)
     : parts_(parts),
       answer_here_(std::move(answer_here)),
-      replica_(parts.engine, parts.works, parts.syncs, parts.hints, parts.limits, *this),
+      replica_(parts.engine, parts.works, parts.syncs, parts.hints, parts.memory, *this),
       waiting_shown_(
           meter.metric("ashlar_serial_waiting", "Pending requests for serial table keys that this node leads.")),
       rewrites_(

@@ -78,8 +78,8 @@ private:
         std::uint32_t number = 0;  ///< Identifies the step, so that responses to earlier steps are ignored.
         Instant step_began, until;
         SerialVotes votes;
-        Bytes latest;  ///< The latest entry found so far, or empty.
-        request::LargeEntries::Claim large_claim;
+        Bytes latest;                      ///< The latest entry found so far, or empty.
+        request::Reservation large_claim;  ///< Covers `latest` if it is large.
         std::uint64_t own_digest = 0;
         Error trouble;              ///< The error of a replica that has failed.
         std::string quota_refusal;  ///< The error text for writes that are rejected by the table's quota.

@@ -2,6 +2,7 @@
 
 #include "kit/hash.h"
 #include "kit/text.h"
+#include "request/replica/send_queue_rules.h"
 
 namespace ashlar::serial {
 

@@ -12,7 +12,7 @@ namespace ashlar::serial {
 class SerialOwner final : private request::LocalReplica::Listener {
 public:
     explicit SerialOwner(const SerialParts& parts)
-        : parts_(parts), replica_(parts.engine, parts.works, parts.syncs, parts.hints, parts.limits, *this) {}
+        : parts_(parts), replica_(parts.engine, parts.works, parts.syncs, parts.hints, parts.memory, *this) {}
 
     void hear(const port::Turn& turn, NodeId from, const SerialRead& read);
     void hear(const port::Turn& turn, NodeId from, const SerialWrite& write);

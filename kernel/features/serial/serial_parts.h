@@ -7,6 +7,7 @@
 #include "features/serial/silent_nodes.h"
 #include "member/members.h"
 #include "port/works.h"
+#include "request/memory_pools.h"
 #include "tables/epoch_fence.h"
 #include "tables/group_commit.h"
 #include "tables/hint_store.h"
@@ -27,6 +28,7 @@ struct SerialParts {
     member::Members& members;
     const tables::Health& health;
     const port::Limits& limits;
+    request::MemoryPools& memory;
 
     /// Returns false if the node is unreachable or its send queue is full.
     bool send(const port::Turn& turn, NodeId to, const wire::Message& message) const {

@@ -7,6 +7,7 @@
 #include "kit/hash.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
+#include "request/replica/send_queue_rules.h"
 #include "wire/codec.h"
 
 namespace ashlar::serial {
@@ -71,9 +72,8 @@ void SerialLeader::read_done(const port::Turn& turn, base::SlotId name, const re
     round->waits.note(turn, round->step_began, wire::WaitCause::disk);
     if (!answer.ok && answer.error.code == Code::overloaded) return reject_round(turn, *round, answer.error);
     if (!answer.ok) return give_up(turn, *round, answer.error);
-    auto claim = replica_.large_entries().claim(answer.entry.size());
-    if (!claim) return reject_round(turn, *round, claim.error());
-    round->large_claim = std::move(*claim);
+    if (!parts_.memory.reserve_entry(round->large_claim, answer.entry.size()))
+        return reject_round(turn, *round, request::too_many_large_entries());
     round->latest.assign(answer.entry);
     const auto own = open_or_none(round->latest);
     if (!own) return give_up(turn, *round, no_serial_entry());

@@ -14,8 +14,9 @@ SerialTables::SerialTables(const node::Environment& environment, const node::Met
               propose(turn, std::move(edit), Instant{}, std::move(then));
           },
           protocol.has_turn),
-      parts_{metadata.catalogue, protocol.fence, promises_,      silent_,       history_,     storage.engine,
-             environment.works,  protocol.syncs, protocol.hints, peers.members, peers.health, environment.limits},
+      parts_{metadata.catalogue, protocol.fence,     promises_,      silent_,        history_,
+             storage.engine,     environment.works,  protocol.syncs, protocol.hints, peers.members,
+             peers.health,       environment.limits, protocol.memory},
       leader_(parts_, environment.meter, environment.run_id,
               [this](const port::Turn& turn, const SerialResponse& response) {
                   router_.hear(turn, parts_.catalogue.self(), response);

@@ -188,7 +188,8 @@ protected:
     port::Limits limits;
     port::Works works;
     tables::GroupCommit syncs{engine, works, limits};
-    request::LocalReplica replica{engine, works, syncs, *this, limits, *this};
+    std::shared_ptr<request::MemoryPools> memory = std::make_shared<request::MemoryPools>(limits);
+    request::LocalReplica replica{engine, works, syncs, *this, *memory, *this};
 };
 
 TEST_F(SequenceDeathTest, AnEngineThatRepeatsASequenceNumberAborts) {

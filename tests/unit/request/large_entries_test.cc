@@ -5,6 +5,7 @@
 #include <array>
 
 #include "kit/text.h"
+#include "request/memory_pools.h"
 #include "test_cluster.h"
 #include "wire/frame.h"
 
@@ -61,11 +62,11 @@ TEST(LargeEntries, AreReadAndScannedThroughEveryNode) {
 TEST(LargeEntries, WritesThatWaitForReplicasHoldOnlyAsManyAsTheBudgetAllows) {
     ClusterOptions cast;
     cast.limits.entry_bytes = 1000;
-    cast.limits.large_bytes = 50'000;
+    cast.limits.large_bytes = 80'000;
     TestCluster cluster(cast);
     for (int sibling = 0; sibling < 20; ++sibling) ASSERT_TRUE(cluster.put(1, "key", Bytes(900, 'a'), all).ok());
     const std::size_t stored = admitted_of_ten(cluster, TestNode::put_request("key", "b"), "write_response");
-    EXPECT_EQ(stored, 3u) << "the third entry of 19 KB exceeds the budget of 50 KB";
+    EXPECT_EQ(stored, 4u) << "a fifth entry of 19 KB would exceed the budget of 80 KB";
     EXPECT_EQ(cluster.get(2, "key", all).item.values.size(), 20 + stored);
     EXPECT_TRUE(cluster.put(1, "key", "c", all).ok());
 }
@@ -79,7 +80,7 @@ TEST(LargeEntries, ALowRequestLimitDoesNotShrinkTheBudget) {
     for (int i = 0; i < 30; ++i) EXPECT_TRUE(cluster.put(1, "key", "b", Consistency{Level::count, 1}).ok()) << i;
 }
 
-TEST(LargeEntries, SingleValuesCountIfTheNodeLacksMemoryForOneInEveryRequest) {
+TEST(LargeEntries, SingleValuesCountIfTheirLimitWasRaised) {
     ClusterOptions cast;
     cast.limits.entry_bytes = 100'000;
     cast.limits.large_bytes = 250'000;
@@ -87,23 +88,43 @@ TEST(LargeEntries, SingleValuesCountIfTheNodeLacksMemoryForOneInEveryRequest) {
     const Bytes value(90'000, 'a');
     ASSERT_TRUE(cluster.put(1, "key", value, all).ok());
     const port::Request get = TestNode::order_of(port::Call::get, "key");
-    EXPECT_EQ(admitted_of_ten(cluster, get, "read_response"), 3u);
-    EXPECT_EQ(admitted_of_ten(cluster, get, "read_response"), 3u) << "because finished reads free the budget";
+    EXPECT_EQ(admitted_of_ten(cluster, get, "read_response"), 4u);
+    EXPECT_EQ(admitted_of_ten(cluster, get, "read_response"), 4u) << "because finished reads free the budget";
 
     port::Request put = TestNode::put_request("new key", value);
     put.item.overwrite = true;
-    EXPECT_EQ(admitted_of_ten(cluster, put, "read_response"), 3u);
+    EXPECT_EQ(admitted_of_ten(cluster, put, "read_response"), 4u);
     EXPECT_TRUE(cluster.put(1, "last key", value, all).ok());
 }
 
-TEST(LargeEntries, SingleValuesDoNotCountIfTheNodeHasMemoryForOneInEveryRequest) {
+TEST(LargeEntries, AnIdleNodeServesAKeyThatExceedsItsWholeBudget) {
     ClusterOptions cast;
     cast.limits.entry_bytes = 100'000;
-    cast.limits.requests_in_flight = 16;
-    cast.limits.large_bytes = 800'000;
+    cast.limits.large_bytes = 30'000;
     TestCluster cluster(cast);
-    ASSERT_TRUE(cluster.put(1, "key", Bytes(99'000, 'a'), all).ok());
-    EXPECT_EQ(admitted_of_ten(cluster, TestNode::order_of(port::Call::get, "key"), "read_response"), 10u);
+    const Bytes value(90'000, 'a');
+    for (int sibling = 0; sibling < 3; ++sibling) ASSERT_TRUE(cluster.put(1, "key", value, all).ok());
+    for (std::uint32_t node : {1u, 2u, 3u}) cluster.at(node).engine->needs_disk = true;
+    EXPECT_EQ(cluster.get(2, "key", all).item.values.size(), 3u);
+    port::Request put = TestNode::put_request("key", value);
+    put.item.overwrite = true;
+    EXPECT_TRUE(cluster.call(3, put).ok());
+    cluster.run(seconds(1));
+    for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(cluster.at(node).node->facts().reserved_bytes, 0u);
+}
+
+TEST(LargeEntries, ValuesAndStoredEntriesCannotLockEachOtherOut) {
+    port::Limits limits;
+    limits.large_bytes = 1'200'000;
+    request::MemoryPools memory(limits);
+    std::vector<request::Reservation> held(40);
+    const auto values = std::ranges::count_if(held, [&](auto& one) { return memory.reserve_value(one, 50'000); });
+    EXPECT_EQ(values, 12) << "each value counts twice";
+    const auto entries = std::ranges::count_if(held.begin() + values, held.end(),
+                                               [&](auto& one) { return memory.reserve_entry(one, 100'000); });
+    EXPECT_EQ(entries, 3) << "they fit into the quarter beyond the limit";
+    held.clear();
+    EXPECT_EQ(memory.reserved_bytes(), 0u);
 }
 
 TEST(LargeEntries, AStalledReplicaGetsHintsAndCausesNoRejections) {
@@ -113,7 +134,7 @@ TEST(LargeEntries, AStalledReplicaGetsHintsAndCausesNoRejections) {
     TestCluster cluster(cast);
     cluster.silence(1, 3);
     for (int i = 0; i < 10; ++i) EXPECT_TRUE(cluster.put(1, kit::text("key-", i), Bytes(90'000, 'a')).ok()) << i;
-    EXPECT_EQ(owed(cluster, 1, 3), 8u) << "because two writes have the memory to keep waiting";
+    EXPECT_EQ(owed(cluster, 1, 3), 9u) << "because one write has the memory to keep waiting";
 }
 
 TEST(LargeEntries, TakeNoMoreSiblingsThanTravel) {

@@ -13,6 +13,8 @@ namespace ashlar::test {
 namespace {
 
 using request::LocalReplica;
+using request::MemoryPools;
+using request::Reservation;
 
 /// Records the calls. Has space for `room` bytes.
 struct Keeper final : tables::HintStore {
@@ -56,7 +58,8 @@ protected:
     port::Works works;
     tables::GroupCommit syncs{*stage.engine, works, limits};
     Keeper keeper;
-    LocalReplica replica{*stage.engine, works, syncs, keeper, limits, *this};
+    std::shared_ptr<MemoryPools> pools = std::make_shared<MemoryPools>(limits);
+    LocalReplica replica{*stage.engine, works, syncs, keeper, *pools, *this};
     std::optional<Bytes> read_;
     std::vector<std::uint32_t> done;
     bool synced_all = true;
@@ -87,19 +90,20 @@ TEST_F(ReplicaRoom, WhatMemoryCannotTellWaitsForALaneOrStaysUnknown) {
 TEST_F(ReplicaRoom, ALargeEntryIsNotKeptForTheLoopWhileOthersUseUpTheBudget) {
     stage.engine->needs_disk = true;
     limits.entry_bytes = 4;
-    limits.large_bytes = 8;
+    limits.large_bytes = 32;
+    pools = std::make_shared<MemoryPools>(limits);
+    LocalReplica reader{*stage.engine, works, syncs, keeper, *pools, *this};
     const auto read = [&] {
-        EXPECT_FALSE(replica.read(turn(), {base::SlotId{1, 1}, key("key"), true}));
+        EXPECT_FALSE(reader.read(turn(), {base::SlotId{1, 1}, key("key"), true}));
         run_lanes();
         return *read_;
     };
-    auto other = replica.large_entries().claim(1'000);
-    ASSERT_TRUE(other) << "one entry may exceed the budget";
-    EXPECT_EQ(read(), entry) << "that entry may belong to the same request";
-    const auto second = replica.large_entries().claim(1'000);
-    ASSERT_TRUE(second);
+    std::vector<Reservation> others(3);
+    for (Reservation& other : others) ASSERT_TRUE(pools->reserve_entry(other, 1'000));
+    EXPECT_EQ(read(), entry) << "no entry counts as more than a quarter of the budget";
+    ASSERT_TRUE(pools->reserve_entry(others.emplace_back(), 1'000));
     EXPECT_TRUE(read().starts_with("failed: too many large values"));
-    other->reset();
+    others.pop_back();
     EXPECT_EQ(read(), entry);
     EXPECT_EQ(read(), entry) << "a result counts only until it is delivered";
 }
@@ -179,7 +183,7 @@ TEST_F(ReplicaRoom, AWriteBlamesTheSlowdownOnlyIfThePauseWasLongerThanItsSync) {
     BehindEngine engine{*stage.engine};
     engine.percent = 50;
     tables::GroupCommit slowed{engine, works, limits};
-    LocalReplica writer{engine, works, slowed, keeper, limits, *this};
+    LocalReplica writer{engine, works, slowed, keeper, *pools, *this};
     // Returns the longest wait of a write that arrives `after` the previous sync, and whose own sync takes `sync`.
     const auto longest_wait = [&](Duration after, Duration sync) {
         stage.pass(after);
@@ -206,7 +210,7 @@ TEST_F(ReplicaRoom, OnlyAClientsWriteThatArrivesInAPauseCountsAsHeldBack) {
     BehindEngine engine{*stage.engine};
     engine.percent = 50;
     tables::GroupCommit slowed{engine, works, limits};
-    LocalReplica writer{engine, works, slowed, keeper, limits, *this};
+    LocalReplica writer{engine, works, slowed, keeper, *pools, *this};
     const auto is_held_back = [&](Duration after, bool is_handoff) {
         stage.pass(after);
         auto write = write_ask(1, Sync::always);
@@ -226,7 +230,7 @@ TEST_F(ReplicaRoom, OnlyAClientsWriteThatArrivesInAPauseCountsAsHeldBack) {
 TEST_F(ReplicaRoom, WritesWaitLongerAsTheEngineAsksForMoreSlowdown) {
     BehindEngine engine{*stage.engine};
     tables::GroupCommit slowed{engine, works, limits};
-    LocalReplica writer{engine, works, slowed, keeper, limits, *this};
+    LocalReplica writer{engine, works, slowed, keeper, *pools, *this};
     // Returns how long a write without a sync takes, directly after a sync at this slowdown.
     const auto delay_at = [&](std::uint32_t percent) {
         engine.percent = percent;

@@ -342,7 +342,7 @@ TEST(BatchMemory, ALargeResultThatWaitsForItsBatchLeavesRoomForOtherKeys) {
     }
 }
 
-TEST(BatchMemory, OneBatchAtATimeMayExceedTheLimitWithManySiblings) {
+TEST(BatchMemory, BatchesThatExceedTheBudgetAreAnsweredInPartAndTheirRetriesSucceed) {
     port::Limits limits;
     limits.requests_in_flight = 16;
     limits.large_bytes = 80'000;
@@ -350,19 +350,19 @@ TEST(BatchMemory, OneBatchAtATimeMayExceedTheLimitWithManySiblings) {
     for (char sibling = 'a'; sibling < 'a' + 20; ++sibling) ASSERT_TRUE(node.put("key", Bytes(9'000, sibling)).ok());
     node.engine->needs_disk = true;
     port::Request batch = TestNode::order_of(port::Call::multi_get, {});
-    const std::vector items(2, TestNode::order_of(port::Call::get, "key").item);
+    const std::vector items(3, TestNode::order_of(port::Call::get, "key").item);
     batch.items = items;
     const port::Ticket first = node.send(batch), second = node.send(batch);
-    // The first key of each batch is read before the second key of either.
-    ASSERT_EQ(node.works.size(), 4u);
-    std::swap(node.works[1], node.works[2]);
-    for (int i = 0; i < 4; ++i) ASSERT_TRUE(node.run_one(port::WorkQueue::read));
-    const Answer oversized = node.take(first).value(), other = node.take(second).value();
-    EXPECT_EQ(oversized.items.at(0).values.size(), 20u) << "although another batch is in flight";
-    EXPECT_EQ(oversized.items.at(1).values.size(), 20u);
-    EXPECT_EQ(other.items.at(0).error.value().code, Code::overloaded);
-    EXPECT_EQ(other.items.at(1).values.size(), 20u) << "because the first batch has ended";
-    EXPECT_EQ(node.call(batch).items.at(0).values.size(), 20u) << "the retry of the second batch";
+    // A key of the second batch is read before the last key of the first.
+    ASSERT_EQ(node.works.size(), 6u);
+    std::swap(node.works[2], node.works[3]);
+    for (int i = 0; i < 6; ++i) ASSERT_TRUE(node.run_one(port::WorkQueue::read));
+    const Answer one = node.take(first).value(), other = node.take(second).value();
+    EXPECT_EQ(one.items.at(1).values.size(), 20u);
+    EXPECT_EQ(one.items.at(2).error.value().code, Code::overloaded) << "because three results are waiting";
+    EXPECT_EQ(other.items.at(2).values.size(), 20u) << "because the first batch has ended";
+    EXPECT_EQ(node.call(batch).items.at(2).values.size(), 20u) << "the retry of the first batch";
+    EXPECT_EQ(node.node->facts().reserved_bytes, 0u);
 }
 
 }  // namespace

@@ -411,7 +411,7 @@ TEST(SerialTable, ALeaderHoldsOnlyAsManyLargeValuesAsItsBudgetAllows) {
             admitted += answer.ok() ? 1 : 0;
             EXPECT_TRUE(answer.ok() || (answer.failure->error.code == Code::overloaded && answer.failure->retry_safe));
         }
-        EXPECT_EQ(admitted, 3u);
+        EXPECT_EQ(admitted, 4u);
     }
 }
 

@@ -34,22 +34,19 @@ LocalReadResult answer_of(const Result<Found>& found, const Standing& standing) 
 
 class LookUp final : public Work {
 public:
-    LookUp(std::shared_ptr<const Snapshot> snapshot, const EntryKey& key, LargeEntries budget)
+    LookUp(std::shared_ptr<const Snapshot> snapshot, const EntryKey& key, std::shared_ptr<MemoryPools> memory)
         : snapshot_(std::move(snapshot)),
           token_(key.token),
           table_(key.table),
           key_(key.key),
-          budget_(std::move(budget)) {}
+          memory_(std::move(memory)) {}
     void run() noexcept override {
         found_ = snapshot_->get(EntryKey{token_, table_, key_});
         if (!found_) return;
-        if (auto claim = budget_.claim(found_->entry().size()))
-            claim_ = std::move(*claim);
-        else
-            found_ = claim.error();
+        if (!memory_->reserve_entry(reservation_, found_->entry().size())) found_ = too_many_large_entries();
     }
     Result<void> finish() noexcept override {
-        claim_.reset();
+        reservation_.reset();
         return {};
     }
     const Result<Found>& found() const { return found_; }
@@ -59,8 +56,8 @@ private:
     Token token_;
     TableId table_;
     Bytes key_;
-    LargeEntries budget_;
-    LargeEntries::Claim claim_;
+    std::shared_ptr<MemoryPools> memory_;
+    Reservation reservation_;  ///< Covers the result while it waits for the event loop.
     Result<Found> found_ = Found{};
 };
 
@@ -79,7 +76,7 @@ std::optional<LocalReadResult> LocalReplica::read(const port::Turn& turn, const 
     found_ = engine_.get(ask.key);
     if (!found_ || found_->state != Found::State::needs_disk) return answer_of(found_, standing);
     if (!ask.may_wait) return std::nullopt;
-    auto work = std::make_unique<LookUp>(engine_.snapshot(), ask.key, large_entries());
+    auto work = std::make_unique<LookUp>(engine_.snapshot(), ask.key, memory_);
     LookUp* look_up = work.get();
     works_.start(turn, port::WorkQueue::read, ask.until, std::move(work),
                  [this, look_up, name = ask.name, standing, began = turn.now.steady](const port::Turn& later,

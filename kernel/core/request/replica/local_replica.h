@@ -4,12 +4,13 @@
 // receives the result later, together with the `name` of the request. Event loop only.
 #pragma once
 
+#include <memory>
 #include <optional>
 
 #include "ashlar/storage_engine.h"
 #include "base/slab.h"
 #include "port/works.h"
-#include "request/replica/large_entries.h"
+#include "request/memory_pools.h"
 #include "tables/group_commit.h"
 #include "tables/hint_store.h"
 
@@ -69,12 +70,12 @@ public:
     };
 
     LocalReplica(StorageEngine& engine, port::Works& works, tables::GroupCommit& syncs, tables::HintStore& hints,
-                 const port::Limits& limits, Listener& listener)
+                 MemoryPools& memory, Listener& listener)
         : engine_(engine),
           works_(works),
           syncs_(syncs),
           hints_(hints),
-          limits_(limits),
+          memory_(memory.shared_from_this()),
           listener_(listener),
           found_(Found{}) {}
 
@@ -86,8 +87,6 @@ public:
     std::optional<LocalWriteResult> confirm(const port::Turn& turn, base::SlotId name, Sequence sequence, Sync sync);
     /// Returns the engine's sequence number of the last write that was made through this object.
     Sequence applied() const { return applied_; }
-    /// The budget that the results of this object's reads count against while they wait for the event loop.
-    LargeEntries large_entries() const { return large_entries_.within(limits_); }
 
 private:
     Result<Sequence> apply(const LocalWrite& ask);
@@ -98,9 +97,8 @@ private:
     port::Works& works_;
     tables::GroupCommit& syncs_;
     tables::HintStore& hints_;
-    const port::Limits& limits_;
+    std::shared_ptr<MemoryPools> memory_;
     Listener& listener_;
-    LargeEntries large_entries_;
     Result<Found> found_;  ///< Owns the bytes of the last result.
     Sequence applied_ = 0;
 };

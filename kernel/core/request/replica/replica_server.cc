@@ -6,6 +6,7 @@
 #include "kit/entry_access.h"
 #include "kit/hash.h"
 #include "kit/text.h"
+#include "request/replica/send_queue_rules.h"
 #include "tables/replica_selection.h"
 #include "wire/frame.h"
 
@@ -25,7 +26,7 @@ Result<void> check_travels(std::uint64_t bytes) {
 ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFence& fence, StorageEngine& engine,
                              port::Works& works, RangeReader& ranges, tables::GroupCommit& syncs,
                              member::Members& members, tables::HintStore& hints, tables::HybridClock& stamps,
-                             RequestMemory& requests, const port::Limits& limits, Meter& meter)
+                             RequestMemory& requests, MemoryPools& memory, const port::Limits& limits, Meter& meter)
     : catalogue_(catalogue),
       fence_(fence),
       engine_(engine),
@@ -41,8 +42,8 @@ ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFe
       relayed_(meter.metric("ashlar_relayed_writes_total",
                             "Writes from other data centres that this node relayed to local replicas.",
                             "replica_writes_relayed")),
-      replica_(engine, works, syncs, hints, limits, *this),
-      scan_room_(limits.scan_bytes) {}
+      replica_(engine, works, syncs, hints, memory, *this),
+      memory_(memory) {}
 
 Result<void> ReplicaServer::admit(TableId table) const {
     if (closed_) return fail(Code::closed, "this node is stopping");
@@ -154,7 +155,7 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::RelayR
 void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ScanRequest& ask) {
     auto table = admit(turn, from, ask.epoch, ask.table, ask.tokens);
     const std::uint32_t bytes = std::min(ask.bytes_max, limits_.page_bytes);
-    base::Budget::Share room = scan_room_.take(ask.table, bytes);
+    Reservation room = memory_.replica_scans.take(ask.table, bytes);
     if (table && !room.given())
         table = fail(Code::overloaded, "a replica has no memory left for scans from other nodes (limits.scan_bytes)");
     if (!table) {

@@ -6,10 +6,10 @@
 #pragma once
 
 #include "ashlar/host.h"
-#include "base/budget.h"
 #include "base/fair_slots.h"
 #include "member/members.h"
 #include "port/limits.h"
+#include "request/memory_pools.h"
 #include "request/replica/local_replica.h"
 #include "request/replica/waits.h"
 #include "request/scan/range_reader.h"
@@ -25,7 +25,7 @@ class ReplicaServer final : private LocalReplica::Listener {
 public:
     ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFence& fence, StorageEngine& engine,
                   port::Works& works, RangeReader& ranges, tables::GroupCommit& syncs, member::Members& members,
-                  tables::HintStore& hints, tables::HybridClock& stamps, RequestMemory& requests,
+                  tables::HintStore& hints, tables::HybridClock& stamps, RequestMemory& requests, MemoryPools& memory,
                   const port::Limits& limits, Meter& meter);
 
     void hear(const port::Turn& turn, NodeId from, const wire::ReadRequest& ask);
@@ -48,7 +48,7 @@ private:
         Kind kind = Kind::read;
         bool digest = false;
         Instant until;
-        base::Budget::Share room;  ///< The memory that is reserved for a scan.
+        Reservation room;  ///< The memory that is reserved for a scan.
         Waits waits = {};
         bool may_have_seen = false;  ///< See wire::ReadResponse.
         void clear() { room = {}; }
@@ -92,7 +92,7 @@ private:
     Meter::Counter& refused_;
     Meter::Counter& relayed_;
     LocalReplica replica_;
-    base::Budget scan_room_;  ///< In bytes.
+    MemoryPools& memory_;
     base::Slab<Asked> asked_;
     base::FairSlots shares_;
     bool closed_ = false;

@@ -15,9 +15,8 @@
 
 namespace ashlar::request {
 
-/// About 200 bytes each, 13 MB when full, and at most so many bytes of contexts.
-inline constexpr std::size_t recent_max = 65'536;
-inline constexpr std::size_t recent_bytes_max = 64 * 1024 * 1024;
+/// The most writes that one RecentRequests remembers, and the memory that each needs apart from its causal context.
+inline constexpr std::size_t recent_max = 65'536, recent_write_bytes = 200;
 
 /// The last bytes of an id that a node drew for a write it forwards. No client repeats it, so it is not remembered.
 inline constexpr std::array<std::uint8_t, 3> drawn_mark{0xd7, 0x1c, 0x9e};
@@ -44,6 +43,9 @@ public:
         std::uint64_t what = removal;  ///< or a hash of the value
     };
 
+    RecentRequests(std::size_t writes_max, std::size_t context_bytes_max)
+        : writes_max_(writes_max), context_bytes_max_(context_bytes_max) {}
+
     const Outcome* find(const Name& name) const {
         auto at = outcomes_.find(name);
         return at == outcomes_.end() ? nullptr : &at->second;
@@ -56,7 +58,7 @@ public:
         bytes_ -= at->second.context.size();
         at->second = std::move(outcome);
         if (first) request_.emplace_back(now, name);
-        while (request_.size() > recent_max || (bytes_ > recent_bytes_max && request_.size() > 1)) forget_oldest();
+        while (request_.size() > writes_max_ || (bytes_ > context_bytes_max_ && request_.size() > 1)) forget_oldest();
     }
     bool knows_all_since(Instant moment) const { return knows_from_ <= moment; }
 
@@ -69,6 +71,7 @@ private:
         request_.pop_front();
     }
 
+    std::size_t writes_max_, context_bytes_max_;
     std::map<Name, Outcome> outcomes_;
     std::size_t bytes_ = 0;                         ///< size of all contexts
     std::deque<std::pair<Instant, Name>> request_;  ///< with the time of the first try
@@ -78,6 +81,10 @@ private:
 /// The writes that this node has stored or forwarded. Each part has its own limit.
 class RequestMemory {
 public:
+    /// Each part gets up to a quarter of `bytes`. The rest is for causal contexts, which only `coordinated` stores.
+    explicit RequestMemory(std::size_t bytes)
+        : RequestMemory(bytes, std::min(recent_max, bytes / 4 / recent_write_bytes)) {}
+
     RecentRequests coordinated;
     RecentRequests replicated;  ///< The writes that other nodes coordinated.
     /// The CRDT operations that this node told another node to coordinate. Their outcomes are left empty.
@@ -105,6 +112,9 @@ public:
     }
 
 private:
+    RequestMemory(std::size_t bytes, std::size_t writes)
+        : coordinated(writes, bytes - 3 * writes * recent_write_bytes), replicated(writes, 0), forwarded(writes, 0) {}
+
     Instant epoch_began_{0};
 };
 
