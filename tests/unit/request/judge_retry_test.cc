@@ -39,7 +39,7 @@ public:
 private:
     struct Replica {
         Bytes entry;
-        RequestMemory memory;
+        RequestMemory memory{1 << 20};
     };
     /// What the model remembers of a request, for ever.
     struct Write {
@@ -52,7 +52,7 @@ private:
     Replica& any_replica() { return replicas_[random_.below(3)]; }
 
     void restart(Replica& replica) {
-        replica.memory = {};
+        replica.memory = Replica{}.memory;
         replica.memory.begin(now_.steady, false);
         for (Write& write : writes_) write.has_seen_restart = true;
     }

@@ -93,7 +93,8 @@ TEST(LargeEntries, SingleValuesCountIfTheirLimitWasRaised) {
 
     port::Request put = TestNode::put_request("new key", value);
     put.item.overwrite = true;
-    EXPECT_EQ(admitted_of_ten(cluster, put, "read_response"), 4u);
+    EXPECT_EQ(admitted_of_ten(cluster, put, "read_response"), 2u)
+        << "four values fill the budget, and only one of the later writes has room for the entry that it replaces";
     EXPECT_TRUE(cluster.put(1, "last key", value, all).ok());
 }
 

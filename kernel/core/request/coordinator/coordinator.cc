@@ -41,7 +41,7 @@ Coordinator::Coordinator(CoordinatorContext context, StorageEngine& engine, port
                          Meter& meter, std::uint64_t run_id)
     : context_(context),
       requests_(meter.status_only("request_orders")),
-      replica_(engine, works, syncs, hints, context_.limits, *this),
+      replica_(engine, works, syncs, hints, context_.memory, *this),
       ops_(context_, syncs, meter, run_id),
       quorum_write_(context_, ops_, replica_, syncs, hints, meter),
       forwarder_(context_, ops_, *this, meter, run_id),

@@ -5,6 +5,7 @@
 #include "ashlar/partitioner.h"
 #include "member/members.h"
 #include "port/limits.h"
+#include "request/memory_pools.h"
 #include "request/versions/dot_counters.h"
 #include "request/versions/recent_requests.h"
 #include "tables/catalogue.h"
@@ -27,6 +28,7 @@ struct CoordinatorContext {
     tables::PastActors& past;
     access::Guard& guard;
     member::Members& members;
+    MemoryPools& memory;
 };
 
 }  // namespace ashlar::request

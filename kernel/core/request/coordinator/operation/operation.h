@@ -16,7 +16,7 @@
 #include "request/coordinator/operation/round.h"
 #include "request/coordinator/operation/stage.h"
 #include "request/coordinator/rules/key_request.h"
-#include "request/replica/large_entries.h"
+#include "request/memory_pools.h"
 #include "request/slow/request_trace.h"
 #include "ring/placement.h"
 #include "wire/message.h"
@@ -67,11 +67,11 @@ struct Outcome {
 
 /// The bytes that one stage produces for the next.
 struct Buffers {
-    Bytes gathered;                   ///< The merge of the entries that a read has received.
-    Bytes entry;                      ///< The entry that the other replicas are asked to store.
-    Bytes reply_context;              ///< The causal context of the finished write.
-    LargeEntries::Claim large_claim;  ///< Covers `entry` and `gathered` if they are large.
-    LargeEntries::Claim value_claim;  ///< Covers the request's value if it is large.
+    Bytes gathered;           ///< The merge of the entries that a read has received.
+    Bytes entry;              ///< The entry that the other replicas are asked to store.
+    Bytes reply_context;      ///< The causal context of the finished write.
+    Reservation large_claim;  ///< Covers `entry` and `gathered` if they are large.
+    Reservation value_claim;  ///< Covers the request's value if it is large.
 };
 
 /// What was true of this node's data when a write began to look up its key. It may change before the lookup ends.
@@ -152,7 +152,7 @@ struct Operation : KeyRequest, Handling, Round, Buffers, StageStates, RequestTra
 };
 static_assert(sizeof(Operation) <= sizeof(KeyRequestFields) + sizeof(Handling) + sizeof(RoundFields) +
                                        sizeof(StageStates) + sizeof(RequestTrace) + sizeof(Outcome) + sizeof(Quorum) +
-                                       6 * sizeof(Bytes) + 2 * sizeof(LargeEntries::Claim) + 2 * sizeof(Round::asks),
+                                       6 * sizeof(Bytes) + 2 * sizeof(Reservation) + 2 * sizeof(Round::asks),
               "clear() would miss a new member");
 
 }  // namespace ashlar::request

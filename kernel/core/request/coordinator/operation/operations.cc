@@ -51,13 +51,9 @@ bool Operations::begin_completing(Operation& op) {
     op.epoch_wait.until = port::never;  // A replica that rejected the write's epoch gets a hint, not a retry.
     ++completing_;
     shares_.remove(op.table);
-    if (op.large_claim.use_count() == 0 && op.value_claim.use_count() == 0) return true;
-    auto claim =
-        large_completing_.within(context_.limits).claim(op.value.size() + op.entry.size() + op.gathered.size());
-    if (!claim) return false;
-    op.large_claim = std::move(*claim);
     op.value_claim.reset();
-    return true;
+    return context_.memory.reserve_answered_write(op.large_claim,
+                                                  op.value.size() + op.entry.size() + op.gathered.size());
 }
 
 Error Operations::no_room(const port::Table& table, std::size_t more) const {
@@ -69,10 +65,7 @@ Error Operations::no_room(const port::Table& table, std::size_t more) const {
 }
 
 port::Objection Operations::claim_value(Operation& op) {
-    if (op.value.size() <= uncounted_bytes(context_.limits)) return {};
-    auto claim = large_values_.within(context_.limits).claim(op.value.size());
-    if (!claim) return claim.error();
-    op.value_claim = std::move(*claim);
+    if (!context_.memory.reserve_value(op.value_claim, op.value.size())) return too_many_large_entries();
     return {};
 }
 

@@ -137,10 +137,6 @@ private:
     base::Slab<Operation> slots_;
     std::size_t completing_ = 0;
     std::size_t kept_results_ = 0;
-    /// The values of writes have their own budget, or they could leave no room for the reads that those writes need.
-    LargeEntries large_values_;
-    /// Answered writes move to this budget, so that a stalled replica does not cause new requests to be rejected.
-    LargeEntries large_completing_;
     base::FairSlots shares_;
     base::Deadlines deadlines_;
     KeyLocks key_locks_;

@@ -192,12 +192,7 @@ Result<void> QuorumRead::keep(Operation& op, const tables::ServedTable& table, c
                               std::uint64_t hash) {
     if (!answer.ok || answer.entry.empty() || View(op.gathered) == answer.entry) return {};
     const std::size_t bytes = op.gathered.size() + answer.entry.size();
-    if (bytes > affordable_value_bytes(context_.limits)) {
-        op.large_claim.reset();
-        auto claim = replica_.large_entries().claim(bytes);
-        if (!claim) return claim.error();
-        op.large_claim = std::move(*claim);
-    }
+    if (!context_.memory.reserve_entry(op.large_claim, bytes)) return too_many_large_entries();
     if (op.gathered.empty()) {
         op.gathered.assign(answer.entry);
         op.reading.gathered_hash = hash != 0 ? hash : kit::checksum(op.gathered);

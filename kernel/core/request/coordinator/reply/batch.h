@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "request/memory_pools.h"
 #include "request/scan/owned_answer.h"
 
 namespace ashlar::request {
@@ -17,12 +18,12 @@ struct Batch {
     std::size_t left = 0;   ///< answers that are still out
     std::size_t bytes = 0;  ///< gathered so far
     std::size_t kept = 0;   ///< The requests in flight that its answers count as (Operations::keep_result).
-    /// The part of `bytes` that counts against Limits::large_bytes.
-    std::size_t large_bytes = 0;
+    std::vector<Reservation> large_claims;  ///< One for each large answer.
 
     void clear() {
         std::vector<OwnedAnswer>().swap(answers);
-        left = bytes = kept = large_bytes = 0;
+        large_claims.clear();
+        left = bytes = kept = 0;
     }
 };
 

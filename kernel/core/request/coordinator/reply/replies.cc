@@ -185,17 +185,9 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
                                                    "the response is too large: request fewer keys at once"));
         return;
     }
-    if (bytes > uncounted_bytes(context_.limits)) {
-        if (large_bytes_ + bytes <= context_.limits.large_bytes) {
-            large_bytes_ += bytes;
-            batch.large_bytes += bytes;
-        } else if (!oversized_batch_) {
-            oversized_batch_ = op.batch;
-        } else if (oversized_batch_ != op.batch) {
-            kept.failure =
-                failure_of(op, fail(Code::overloaded, "too many large values are being read at once: retry later"));
-            return;
-        }
+    if (context_.memory.is_large(bytes) && !context_.memory.reserve_entry(batch.large_claims.emplace_back(), bytes)) {
+        kept.failure = failure_of(op, too_many_large_entries());
+        return;
     }
     batch.bytes += bytes;
     kept.keep(item.values);
@@ -236,8 +228,6 @@ void Replies::send_batch(const port::Turn& turn, base::SlotId id) {
     if (batch.mirror) reply.mirror = &*batch.mirror;
     turn.effects.reply(batch.ticket, reply);
     if (batch.kept != 0) ops_.release_results(batch.table, batch.kept);
-    large_bytes_ -= batch.large_bytes;
-    if (oversized_batch_ == id) oversized_batch_.reset();
     batches_.give_back(id);
 }
 

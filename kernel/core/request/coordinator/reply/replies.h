@@ -76,10 +76,6 @@ private:
     ToBatch batch_{*this};
     ToOrigin origin_{*this};
     base::Slab<Batch> batches_;
-    std::uint64_t large_bytes_ = 0;  ///< The sum of Batch::large_bytes.
-    /// The one batch whose results may exceed Limits::large_bytes. Without this exception, a key with enough
-    /// siblings would be rejected on every retry.
-    std::optional<base::SlotId> oversized_batch_;
     std::vector<port::ReplyVersion> values_;
     Bytes reply_context_;
 };

@@ -4,6 +4,7 @@
 
 #include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
+#include "request/replica/send_queue_rules.h"
 
 namespace ashlar::request {
 namespace {
@@ -20,14 +21,9 @@ bool is_kept_free(const Quorum& quorum, const ring::Placement& placement, const 
 /// Counts a large entry against the budget. A write that may already have been applied is never stopped by that.
 Result<void> QuorumWrite::claim_memory(Operation& op, View entry) {
     // The write's own value was counted when the write was admitted.
-    const std::uint64_t admitted = op.value.size() + affordable_value_bytes(context_.limits);
-    if (entry.size() <= std::min<std::uint64_t>(admitted, context_.limits.entry_bytes) || op.outcome.may_be_applied)
-        return {};
-    op.large_claim.reset();
-    auto claim = replica_.large_entries().claim(op.gathered.size() + entry.size());
-    if (!claim) return claim.error();
-    op.large_claim = std::move(*claim);
-    return {};
+    if (entry.size() <= op.value.size() + MemoryPools::small_write_bytes || op.outcome.may_be_applied) return {};
+    if (context_.memory.reserve_entry(op.large_claim, op.gathered.size() + entry.size())) return {};
+    return too_many_large_entries();
 }
 
 Result<void> QuorumWrite::begin(const port::Turn& turn, Operation& op, tables::ServedTable& table, View entry) {

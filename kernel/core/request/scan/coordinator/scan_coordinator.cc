@@ -6,6 +6,7 @@
 #include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
 #include "request/versions/client_context.h"
+#include "wire/frame.h"
 
 namespace ashlar::request {
 namespace {
@@ -18,6 +19,17 @@ constexpr std::uint64_t page_bytes_least = 256 * 1024;
 /// The most pages of one table that may wait for memory. A page takes up to about 10 ms on a worker thread, so the last
 /// of them waits about a second.
 constexpr std::size_t waiting_max = 256;
+
+/// Each response for a segment can exceed its share of the page by one entry, so a page reads only as many segments at
+/// once as the node has memory for, and at least one.
+bool has_memory_for_segment(const ScanPlan& plan, const port::Limits& limits) {
+    const std::uint64_t largest_entry =
+        std::min(std::uint64_t{limits.entry_bytes} * limits.siblings_refuse, wire::entry_bytes_max);
+    const std::uint64_t room = std::max(limits.large_bytes / (replies_in_memory - 1), wire::entry_bytes_max);
+    const auto begun = std::ranges::count_if(
+        plan.segments(), [](const ScanPlan::Segment& segment) { return segment.request.given() || segment.result; });
+    return static_cast<std::uint64_t>(begun) < room / largest_entry;
+}
 
 }  // namespace
 
@@ -67,7 +79,11 @@ void ScanCoordinator::advance_page(const port::Turn& turn, Operation& op) {
     plan.add_finished_segments();
     if (!plan.ended(turn.now.steady)) {
         ring::Placement& placement = *context_.catalogue.at(op.table).placement;
-        while (ScanPlan::Segment* next = plan.next_segment(placement)) begin_segment(turn, op, *next);
+        while (has_memory_for_segment(plan, context_.limits)) {
+            ScanPlan::Segment* next = plan.next_segment(placement);
+            if (next == nullptr) break;
+            begin_segment(turn, op, *next);
+        }
         return;
     }
     if (!plan.moved()) return lifecycle_.refuse(turn, op.id, *plan.failure());

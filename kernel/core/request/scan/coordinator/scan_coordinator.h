@@ -31,7 +31,7 @@ public:
           reader_(reader),
           ops_(ops),
           lifecycle_(lifecycle),
-          memory_(context.limits.scan_bytes) {}
+          memory_(context.memory.client_scans) {}
 
     /// Fills in the operation for a page. Fails with invalid_request for a bad page token or consistency level.
     Result<void> admit(const port::Turn& turn, const tables::ServedTable& table, const port::Request& request,
@@ -115,7 +115,7 @@ private:
     RangeReader& reader_;
     Operations& ops_;
     RequestLifecycle& lifecycle_;
-    base::Budget memory_;  ///< Declared first, because the pages' reservations refer to it.
+    base::Budget& memory_;
     base::Slab<PageState> pages_;
     base::Slab<SegmentState> segments_;
     TableId last_admitted_;                                ///< The table whose page was the last to get memory.
