@@ -255,6 +255,7 @@ private:
     /// How many of the others think it down.
     std::size_t think_down(const Machine& who) const;
     std::string verdicts_on(const Machine& who) const;
+    void verify_memory();
     void verify_writes();
     OwnedAnswer ask(Machine& machine, const OwnedOrder& order);
     bool wrong() const { return verdict_.complaint.has_value(); }

@@ -3,6 +3,7 @@
 
 #include "cluster.h"
 #include "kit/text.h"
+#include "largest_requests.h"
 #include "member/down_verdict.h"
 
 namespace ashlar::sim {
@@ -95,6 +96,7 @@ void Cluster::heal() {
     if (!wrong() && plan_.machines) let_machine_die();
     if (!wrong()) let_one_die();
     if (!wrong()) let_two_return();
+    if (!wrong()) verify_memory();
     if (!wrong()) verify_writes();
 }
 
@@ -199,6 +201,8 @@ std::string Cluster::unsettled() const {
                              " of 1000 tokens, which it owns: ", facts.convergence.problem);
         if (facts.requests_in_flight != 0)
             return kit::text(facts.requests_in_flight, " orders wait on n", machine.place());
+        if (facts.reserved_bytes != 0)
+            return kit::text("n", machine.place(), " has reserved ", facts.reserved_bytes, " bytes");
     }
     return {};
 }
@@ -339,6 +343,18 @@ void Cluster::let_one_die() {
     if (!back())
         return complain(kit::text("n", place, " is back for ", alive_within.us / 1'000'000, " s and thought dead",
                                   verdicts_on(machine)));
+}
+
+void Cluster::verify_memory() {
+    Machine& machine = *serving()[plan_.seed % serving().size()]->machine;
+    const auto ask_machine = [&](const OwnedOrder& order) { return ask(machine, order); };
+    if (const auto failure = try_largest_requests(swarm_.limits, ask_machine)) return complain(*failure);
+    const auto holds_none = [](const Post* post) { return post->machine->node()->facts().reserved_bytes == 0; };
+    // A replica that was asked in addition to the quorum may still be reading.
+    for (int second = 0; !std::ranges::all_of(serving(), holds_none); ++second) {
+        if (second == 60) return complain("an idle node keeps a reservation of memory");
+        agenda_.run(agenda_.now() + seconds(1));
+    }
 }
 
 void Cluster::verify_writes() {

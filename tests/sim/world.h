@@ -40,6 +40,7 @@ private:
     void verify_all();
     void verify_batch_reads();
     void verify_scan(bool reverse);
+    void verify_memory();
     void verify_stop();
     OwnedAnswer ask(OwnedOrder order);
 

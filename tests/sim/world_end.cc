@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "kit/text.h"
+#include "largest_requests.h"
 
 namespace ashlar::sim {
 
@@ -39,7 +40,16 @@ void World::heal() {
     verify_scan(false);
     verify_scan(true);
     if (verdict_.complaint) return;
+    verify_memory();
+    if (verdict_.complaint) return;
     verify_stop();
+}
+
+void World::verify_memory() {
+    if (const auto failure = try_largest_requests(swarm_.limits, [this](const OwnedOrder& one) { return ask(one); }))
+        return complain(*failure);
+    if (const std::uint64_t reserved = machine_->node()->facts().reserved_bytes; reserved != 0)
+        complain(kit::text("an idle node has reserved ", reserved, " bytes"));
 }
 
 void World::verify_all() {
