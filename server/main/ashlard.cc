@@ -25,7 +25,7 @@
 #include "host/security/key_files.h"
 #include "host/startup/data_check.h"
 #include "host/startup/descriptor_shares.h"
-#include "host/startup/memory_need.h"
+#include "host/startup/memory_plan.h"
 #include "host/startup/plugin_set.h"
 #include "host/startup/setup.h"
 #include "kit/text.h"
@@ -87,8 +87,7 @@ int start(const host::Flags& flags) {
     if (!setup) return refuse_config(setup.error(), service ? &*service : nullptr);
     // Pin the process before any thread starts, so that all threads inherit the CPU set.
     const std::string cores_note = checks ? "" : host::bind_to_cores(setup->config.section("node").text("cores"));
-    const host::MemoryLimit memory = host::memory_share(setup->config);
-    host::limit_heaps(memory.bytes);
+    host::limit_heaps(setup->memory.limit.bytes);
     const std::size_t descriptors = host::raise_descriptor_limit();
     const host::DescriptorShares shares = host::share_descriptors(setup->config, descriptors, setup->clustered);
     auto meter = std::make_shared<host::Metrics>();
@@ -112,9 +111,7 @@ int start(const host::Flags& flags) {
         log.write(LogLevel::warn,
                   "listening on a non-loopback address without encryption or authentication, because "
                   "listen.insecure_without_tls is set");
-    for (const std::string& note :
-         {shares.note, cores_note,
-          host::memory_note(host::memory_needed(setup->config, setup->clustered), memory, setup->config)})
+    for (const std::string& note : {shares.note, cores_note, host::memory_note(setup->memory)})
         if (!note.empty()) log.write(LogLevel::warn, note);
     ::umask(0077);
     auto ended = serve({flags, *setup, directory, **plugins, log, *meter, random, descriptors, shares.files, *service,
@@ -128,6 +125,13 @@ int print_setup(const host::Flags& flags) {
     // A user who cannot read the TLS files may still see the settings.
     const auto keys = host::read_keys(setup->config, host::KeyUse::check);
     std::puts(setup_json(*setup, keys && *keys ? keys->get() : nullptr, host::wall_now()).c_str());
+    return 0;
+}
+
+int print_memory_plan(const host::Flags& flags) {
+    const auto setup = host::read_setup(flags);
+    if (!setup) return refuse_config(setup.error());
+    std::fputs(host::memory_table(setup->memory).c_str(), stdout);
     return 0;
 }
 
@@ -176,6 +180,8 @@ int run_program(int count, char** arguments) {
             return simulate_ring(*flags);
         case host::Flags::Act::config_json:
             return print_setup(*flags);
+        case host::Flags::Act::memory_plan:
+            return print_memory_plan(*flags);
         case host::Flags::Act::give_to:
             return give(*flags);
         case host::Flags::Act::convert_engine:

@@ -16,7 +16,6 @@
 #include "host/security/key_watch.h"
 #include "host/security/renewal.h"
 #include "host/startup/config_reload.h"
-#include "host/startup/memory_need.h"
 #include "kit/text.h"
 #include "node/interfaces.h"
 #include "server/admin_api/admin_handler.h"
@@ -78,7 +77,7 @@ Result<void> StartingNode::open() {
     directory.engine->set_direct_reads(direct_reads == "always"  ? host::DirectReads::always
                                        : direct_reads == "never" ? host::DirectReads::never
                                                                  : host::DirectReads::automatic,
-                                       host::memory_share(process.setup.config).bytes);
+                                       process.setup.memory.limit.bytes);
     auto read = ledger::Ledger::open(*directory.own);
     if (!read) return read.error();
     ledger = std::move(*read);
@@ -136,7 +135,7 @@ private:
     std::optional<TokenAuthenticator> tokens_;
     std::optional<host::DiskProbe> disk_probe_;
     std::optional<host::NodeAlarms> alarms_;
-    host::HeapTrimmer heap_trimmer_{reactor_, host::memory_share(setup_.config).bytes};
+    host::HeapTrimmer heap_trimmer_{reactor_, setup_.memory.limit.bytes};
     NodeInfo info_{setup_,
                    ledger_,
                    host_.node(),

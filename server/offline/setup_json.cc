@@ -3,7 +3,7 @@
 #include "host/security/renewal.h"
 #include "host/startup/data_check.h"
 #include "host/startup/descriptor_shares.h"
-#include "host/startup/memory_need.h"
+#include "host/startup/memory_plan.h"
 #include "kit/text.h"
 
 namespace ashlar::server {
@@ -30,8 +30,8 @@ std::string setup_json(const host::Setup& setup, const host::TlsKeys* keys, Wall
     std::string out =
         kit::text("{\"clustered\": ", setup.clustered,
                   ", \"needs\": {\"descriptors\": ", host::descriptors_needed(config, setup.clustered),
-                  ", \"memory_bytes\": ", host::memory_needed(config, setup.clustered),
-                  ", \"memory_remedy\": ", json_text(host::memory_remedy(config)),
+                  ", \"memory_bytes\": ", host::memory_needed(setup.memory),
+                  ", \"memory_remedy\": ", json_text(host::memory_remedy(setup.memory)),
                   ", \"disk_reserve_bytes\": ", reserves.empty() ? 0 : config.number(reserves.front()->name),
                   "}, \"memory_limit\": {\"bytes\": ", memory.bytes, ", \"is_of_cgroup\": ", memory.is_of_cgroup, "}");
     if (keys != nullptr) {

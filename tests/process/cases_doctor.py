@@ -90,7 +90,8 @@ class Doctor(unittest.TestCase):
                                        storage_engine__lsm__block_cache_bytes="1024 GiB", storage_engine__lsm__disk_reserve_bytes="1024 GiB")
         daemon.write_config()
         found = self.checks(daemon)
-        self.assertIn("the node is configured to use up to 1180960 MiB", found["memory"]["measured"])
+        # The scans count 3.5 times, and the pools at their defaults add less than 1 GiB.
+        self.assertRegex(found["memory"]["measured"], r"the node is configured to use up to 134[45]\d{3} MiB")
         self.assertEqual((found["memory"]["good"], found["disk space"]["harm"]), (False, "The node refuses writes."))
 
     def test_a_data_directory_in_memory_is_reported(self):

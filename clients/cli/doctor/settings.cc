@@ -12,11 +12,11 @@ namespace {
 namespace json = boost::json;
 
 /// Runs ashlard as the service's user, who may be unable to read what root can. Falls back on the current user.
-Printed ask_daemon(const std::string& ashlard, const std::string& file, const char* flag, const Service& service) {
-    std::vector<std::string> words{ashlard};
+Printed ask_daemon(const std::string& ashlard, const std::string& file, std::vector<std::string> words,
+                   const Service& service) {
+    words.insert(words.begin(), ashlard);
     if (!file.empty()) words.insert(words.end(), {"--config", file});
     if (service.node != 1) words.insert(words.end(), {"--node", std::to_string(service.node)});
-    words.emplace_back(flag);
     constexpr int not_run = 126;  // Exit codes 126 and 127 mean that the program could not be run.
     if (::geteuid() == 0 && service.user != 0) {
         std::vector<std::string> as_user{"setpriv", "--reuid=" + std::to_string(service.user),
@@ -55,6 +55,19 @@ NodeSettings settings_of(const json::object& read) {
     return out;
 }
 
+/// ashlard has fitted its defaults to the memory of this process. If the service has less, and the result does not fit
+/// into that, returns the settings that ashlard chooses within the service's limit.
+NodeSettings within_service(NodeSettings settings, const std::string& ashlard, const std::string& file,
+                            const Service& service) {
+    const std::uint64_t limit = service.memory_bytes, own_limit = settings.number("node.memory_bytes");
+    if (limit == 0 || settings.memory_bytes <= limit || (own_limit != 0 && own_limit <= limit)) return settings;
+    const Printed read =
+        ask_daemon(ashlard, file, {"--config-json", "--set", "node.memory_bytes=" + std::to_string(limit)}, service);
+    std::error_code wrong;
+    const json::value parsed = json::parse(read.out, wrong);
+    return read.exit == 0 && !wrong ? settings_of(parsed.as_object()) : settings;
+}
+
 }  // namespace
 
 std::uint64_t NodeSettings::number(const std::string& name) const {
@@ -69,14 +82,14 @@ Endpoint NodeSettings::listen(const std::string& port) const {
 
 std::optional<NodeSettings> read_settings(const std::string& ashlard, const std::string& file, const Service& service,
                                           Checks& checks) {
-    const Printed judged = ask_daemon(ashlard, file, "--check-config", service);
-    const Printed read = judged.exit == 0 ? ask_daemon(ashlard, file, "--config-json", service) : judged;
+    const Printed judged = ask_daemon(ashlard, file, {"--check-config"}, service);
+    const Printed read = judged.exit == 0 ? ask_daemon(ashlard, file, {"--config-json"}, service) : judged;
     if (read.exit == 0) {
         std::error_code wrong;
         const json::value parsed = json::parse(read.out, wrong);
         if (!wrong) {
             checks.push_back({"configuration", "valid"});
-            return settings_of(parsed.as_object());
+            return within_service(settings_of(parsed.as_object()), ashlard, file, service);
         }
     }
     std::string mistakes = read.error;

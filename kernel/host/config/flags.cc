@@ -16,6 +16,7 @@ const char* const usage =
     "  --ready-file FILE        write the ready line to FILE once the node is serving requests\n"
     "  --check-config [FILE]    print ok, or print every error as file:line: reason and exit with 2\n"
     "  --config-json            print the effective settings and their resource requirements as JSON\n"
+    "  --memory-plan            print how much memory each pool may use with the effective settings\n"
     "  --give-to USER           as root: create the data directory and make USER own it and the TLS files\n"
     "  --convert-engine NAME    convert the data of a stopped node to the storage engine NAME\n"
     "  --explain                describe every setting, including those of the installed plugins\n"
@@ -31,6 +32,7 @@ Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
     static const std::map<std::string, Act> acts{{"--explain", Act::explain},
                                                  {"--print-default-config", Act::print_default_config},
                                                  {"--config-json", Act::config_json},
+                                                 {"--memory-plan", Act::memory_plan},
                                                  {"--version", Act::version},
                                                  {"--help", Act::help},
                                                  {"-h", Act::help},

@@ -13,6 +13,7 @@ struct Flags {
         serve,
         check_config,
         config_json,
+        memory_plan,
         give_to,
         convert_engine,
         explain,

@@ -6,7 +6,6 @@
 #include "host/security/key_files.h"
 #include "host/startup/advertised.h"
 #include "host/startup/data_check.h"
-#include "host/startup/memory_need.h"
 #include "kit/text.h"
 #include "kit/token_function.h"
 
@@ -165,7 +164,8 @@ Result<void> NodeHost::make_node(const Start& start) {
     parts.meter = &meter_;
     parts.random = &random_;
     parts.limits = node_limits(config_);
-    parts.limits.large_bytes = large_entry_memory(config_, memory_share(config_));
+    parts.limits.large_bytes = setup_.memory.large_bytes;
+    parts.limits.request_id_bytes = setup_.memory.request_id_bytes;
     parts.identity = self_;
     parts.cluster = transports_.rules();
     parts.consensus.replace_dead_node_after = config_.section("cluster").duration("replace_dead_node_after");

@@ -8,7 +8,6 @@
 #include "host/config/config_sources.h"
 #include "host/plugins/plugin_module.h"
 #include "host/security/misplaced_tokens.h"
-#include "host/startup/memory_need.h"
 #include "host/startup/setup_check.h"
 #include "kit/hash.h"
 #include "kit/text.h"
@@ -98,7 +97,6 @@ Result<Setup> judged(const Written& written, PluginRegistry registry) {
     auto config = Config::make(schema, written.all(schema));
     std::string mistakes = notes.mistakes;
     if (!config) return fail(Code::invalid_request, mistakes + config.error().detail);
-    fit_memory(*config, memory_share(*config));
     Setup setup{std::move(*config), std::move(registry)};
     setup.warnings = written.passed_over;
     setup.warnings.insert(setup.warnings.end(), notes.warnings.begin(), notes.warnings.end());
@@ -113,6 +111,7 @@ Result<Setup> judged(const Written& written, PluginRegistry registry) {
             "security.revoked has an unusually long entry. If that is a token or a fingerprint, it revokes nothing: "
             "use the token's ID or the certificate's serial number");
     mistakes += check_all(setup);
+    setup.memory = fit_memory(setup.config, memory_share(setup.config), setup.clustered);
     if (mistakes.empty()) return setup;
     if (mistakes.back() == '\n') mistakes.pop_back();
     return fail(Code::invalid_request, mistakes);

@@ -14,6 +14,7 @@
 #include "host/config/limits.h"
 #include "host/net/listen_address.h"
 #include "host/plugins/plugin_registry.h"
+#include "host/startup/memory_plan.h"
 
 namespace ashlar::host {
 
@@ -32,6 +33,7 @@ struct Setup {
     std::string reached_at{};  ///< The address to advertise for wildcard ports; see find_own_address().
     std::vector<std::string> resolvers{};  ///< The conflict resolvers to load.
     std::vector<std::string> warnings{};   ///< Warnings for the log.
+    MemoryPlan memory{};
 
     /// Whether listen.http has its default value. If so, the node starts without HTTP when the port is in use.
     bool http_is_default() const { return config.entry("listen.http").origin == "default"; }
