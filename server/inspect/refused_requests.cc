@@ -120,7 +120,7 @@ private:
         quorum_.init(needs, walk.owners, placement.ring().epoch, !strict);
         for (const tables::Target& target : targets_) {
             const NodeId replica = target.owner() ? target.node : target.absent;
-            // As in QuorumWrite, a fallback node counts for a data centre only if its replica is there too.
+            // As in WritePhase, a fallback node counts for a data centre only if its replica is there too.
             const View datacentre = placement.datacentre_of(target.node);
             // While a partition moves, a write needs a quorum of both its old and its new replicas. A read does not.
             quorum_.ask(datacentre == placement.datacentre_of(replica) ? datacentre : View{}, !target.owner(),

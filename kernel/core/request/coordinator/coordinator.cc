@@ -43,10 +43,9 @@ Coordinator::Coordinator(CoordinatorContext context, StorageEngine& engine, port
       requests_(meter.status_only("request_orders")),
       replica_(engine, works, syncs, hints, context_.memory, *this),
       ops_(context_, syncs, meter, run_id),
-      quorum_write_(context_, ops_, replica_, syncs, hints, meter),
       forwarder_(context_, ops_, *this, meter, run_id),
       replies_(context_, ops_, forwarder_, meter),
-      writes_(context_, ops_, *this, quorum_write_, forwarder_, replies_),
+      writes_(context_, ops_, *this, replica_, syncs, hints, forwarder_, replies_, meter),
       touch_(context_, ops_, *this, writes_, replies_, meter),
       plans_(context_, *this, engine, replica_, RecordKeeping(changes, context_.members, context_.limits),
              {forwarder_, writes_, replies_}, meter),
@@ -283,7 +282,7 @@ void Coordinator::finish(const port::Turn& turn, base::SlotId id) {
     Operation& op = ops_.at(id);
     scans_.release(turn, op);
     forwarder_.release(op);
-    quorum_write_.keep_hints(turn, op);
+    writes_.keep_hints(turn, op);
     supervisor_.report_unanswered(turn, op);
     ops_.end(id);
 }

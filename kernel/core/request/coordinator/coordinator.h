@@ -113,7 +113,6 @@ private:
     MirrorRecordWrites* record_writes_ = nullptr;
     LocalReplica replica_;
     Operations ops_;
-    QuorumWrite quorum_write_;
     Forwarder forwarder_;
     Replies replies_;
     WritePhase writes_;

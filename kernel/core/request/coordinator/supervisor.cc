@@ -101,7 +101,7 @@ void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRe
     }
     if (op.stage() == Stage::reading) return parts_.reads.pass_by(turn, op, ask);
     ask.is_covered = true;
-    op.is_writing() ? parts_.writes.pass_by(turn, op, ask) : parts_.forwarder.pass_by(turn, op);
+    op.is_writing() ? parts_.writes.pass_by(turn, op, ask.target) : parts_.forwarder.pass_by(turn, op);
 }
 
 void Supervisor::lost(const port::Turn& turn, NodeId peer, TableProtocol* protocol) {

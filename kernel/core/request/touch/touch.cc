@@ -4,7 +4,7 @@
 
 #include "kit/entry_access.h"
 #include "request/coordinator/operation/request_errors.h"
-#include "request/coordinator/read/quorum_read.h"
+#include "request/coordinator/read/read_phase.h"
 
 namespace ashlar::request {
 namespace {
@@ -31,7 +31,7 @@ bool Touch::begin(const port::Turn& turn, Operation& op, const FoundEntry& found
     if (found.reading == nullptr) return false;
     if (!op.read_options.writes_back) {
         if (!prepare_touch(turn, op, found)) return false;
-    } else if (found.is_own || !QuorumRead::is_any_behind(op, found.has_value())) {
+    } else if (found.is_own || !ReadPhase::is_any_behind(op, found.has_value())) {
         return false;
     } else if (auto ready = prepare_write_back(op, found.bytes); !ready) {
         lifecycle_.refuse(turn, op.id, ready.error());
@@ -52,7 +52,7 @@ bool Touch::prepare_touch(const port::Turn& turn, Operation& op, const FoundEntr
     const WallTime least = turn.now.wall + op.touch;
     const bool is_due = expires_before(reading, least);
     // If replicas differ, an earlier TTL extension may have missed the write quorum, so the entry is written again.
-    const bool is_unsure = !QuorumRead::is_held_by_all(op) && expires_before(reading, WallTime{INT64_MAX});
+    const bool is_unsure = !ReadPhase::is_held_by_all(op) && expires_before(reading, WallTime{INT64_MAX});
     if (!is_due && !is_unsure) return false;
     auto needs = table.placement->write_needs(table.table->write, op.token);
     const bool is_frozen = table.table->read_only || table.table->mirror_target;

@@ -1,27 +1,27 @@
-// QuorumWrite sends a write to each remote data centre only once. One replica there, the relay, passes it on to the
+// WritePhase sends a write to each remote data centre only once. One replica there, the relay, passes it on to the
 // others, and each responds to the coordinator directly. Replicas that do not respond in time get a direct request,
 // which is harmless because entries are joined.
 #include <algorithm>
 
 #include "request/coordinator/operation/silence.h"
-#include "request/coordinator/write/quorum_write.h"
+#include "request/coordinator/write/write_phase.h"
 #include "wire/codec.h"
 
 namespace ashlar::request {
 
 /// Returns the data centre for which a response counts. It is none if a fallback node is remote from its replica.
-View QuorumWrite::datacentre_of(const tables::ServedTable& table, const tables::Target& target) const {
+View WritePhase::datacentre_of(const tables::ServedTable& table, const tables::Target& target) const {
     View stands = table.placement->datacentre_of(target.node);
     if (target.owner() || table.placement->datacentre_of(target.absent) == stands) return stands;
     return {};
 }
 
 /// Returns the rings for which a response counts during rebalancing. A fallback node counts for those of its replica.
-ring::Sides QuorumWrite::sides_of(const tables::ServedTable& table, const Operation& op, const tables::Target& target) {
+ring::Sides WritePhase::sides_of(const tables::ServedTable& table, const Operation& op, const tables::Target& target) {
     return table.placement->sides(op.token, target.owner() ? target.node : target.absent);
 }
 
-void QuorumWrite::write_to_others(const port::Turn& turn, Operation& op) {
+void WritePhase::write_to_others(const port::Turn& turn, Operation& op) {
     const NodeId self = context_.catalogue.self();
     const std::size_t chosen = op.asks.size();
     std::vector<std::size_t> far;
@@ -46,7 +46,7 @@ void QuorumWrite::write_to_others(const port::Turn& turn, Operation& op) {
 }
 
 /// Returns false, and sends nothing, if no replica in that data centre is up and reachable.
-bool QuorumWrite::write_by_relay(const port::Turn& turn, Operation& op, const std::vector<std::size_t>& places) {
+bool WritePhase::write_by_relay(const port::Turn& turn, Operation& op, const std::vector<std::size_t>& places) {
     if (places.size() > wire::onward_max) return false;
     for (std::size_t place : places) {
         const tables::Target relay = op.asks[place].target;
@@ -67,7 +67,7 @@ bool QuorumWrite::write_by_relay(const port::Turn& turn, Operation& op, const st
     return false;
 }
 
-void QuorumWrite::write_directly(const port::Turn& turn, Operation& op, NodeId relay) {
+void WritePhase::write_directly(const port::Turn& turn, Operation& op, NodeId relay) {
     const std::size_t asked = op.asks.size();
     for (std::size_t i = 0; i < asked; ++i) {
         ReplicaRequest& ask = op.asks[i];
