@@ -44,6 +44,16 @@ TEST_F(Availability, AReadIsDegradedOnlyIfItNeedsAFallbackNode) {
     EXPECT_FALSE(cluster->get(6, "key", one).item.achieved.degraded);
 }
 
+TEST_F(Availability, AReadThatAnOverloadedReplicaCouldServeDoesNotFailAsUnavailable) {
+    start();
+    cluster->at(1).engine->needs_disk = true;
+    cluster->at(1).engine->fail_reads = fail(Code::overloaded, "no memory for the entry");
+    cluster->isolate(1);
+    const Answer read = cluster->strict_get(1, "key", one);
+    ASSERT_FALSE(read.ok());
+    EXPECT_EQ(read.failure->error.code, Code::overloaded) << read.value();
+}
+
 TEST_F(Availability, StrictReadsAndOlderClientsDoNotCountEmptyFallbackNodes) {
     start();
     cluster->lose({2, 3});

@@ -220,7 +220,9 @@ void ReadPhase::count(Operation& op, ReplicaRequest& ask, const LocalReadResult&
         answer.ok && (ask.target.owner() ? answer.complete || ask.sides == ring::wanted_side : holds && op.writes());
     if (!counts && answer.ok && !op.strict && !op.writes()) op.reading.has_substitutes = true;
     ask.returned = counts && ask.target.owner() && answer.returned && !op.returned_wait.is_over;
-    if (!answer.ok) op.trouble = answer.error;
+    // An overloaded replica is reachable, so the client learns that a retry can succeed, whatever else fails later.
+    const bool has_overload = !op.trouble.detail.empty() && op.trouble.code == Code::overloaded;
+    if (!answer.ok && !has_overload) op.trouble = answer.error;
     ask.hash = answer.hash;
     // If other replicas are read too, this node's own entry needs a hash for the comparison with theirs.
     if (ask.hash == 0 && holds && (op.asks.size() > 1 || op.quorum.achieved().needed > 1))
