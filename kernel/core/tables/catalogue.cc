@@ -7,12 +7,23 @@
 #include "tables/list_preparation.h"
 
 namespace ashlar::tables {
+namespace {
+
+WriteRules write_rules_of(const ServedTable& served) {
+    return {.is_read_only = served.table->read_only,
+            .accepts_blind_puts = served.table->blind_puts,
+            .is_last_write_wins = served.resolver.stamps_decide(),
+            .numbers_per_key = served.resolver.counts_per_key()};
+}
+
+}  // namespace
 
 void Catalogue::replace(const ledger::Agreed& agreed) {
     serial_ = SerialState{has_serial_table(agreed), agreed.epoch(), agreed.owned_since, agreed.purged_before};
     if (agreed.placed.value != 0 && ring_ != nullptr && ring_->epoch == agreed.placed) {
         // Only settings have changed, so the tables are updated in place and requests in flight keep their placements.
         std::ranges::copy(agreed.tables, tables_.begin());
+        for (ServedTable& served : served_) served.rules = write_rules_of(served);
         return;
     }
     serve(agreed.tables, topology_of(agreed, replicators_));
@@ -41,10 +52,7 @@ void Catalogue::serve(std::vector<port::Table> tables, std::shared_ptr<const rin
         served.separator = ring::separator_of(table.group_by);
         if (served.separator) separators[table.id] = *served.separator;
         if (const LoadedResolver* loaded = resolver(table.resolver)) served.resolver = *loaded;
-        served.rules = {.is_read_only = table.read_only,
-                        .accepts_blind_puts = table.blind_puts,
-                        .is_last_write_wins = served.resolver.stamps_decide(),
-                        .numbers_per_key = served.resolver.counts_per_key()};
+        served.rules = write_rules_of(served);
         std::vector<Replication> replications = replications_of(table, topology_->move());
         const auto same =
             std::ranges::find(alike, replications, &std::pair<std::vector<Replication>, std::size_t>::first);

@@ -267,5 +267,19 @@ TEST(DeletionProtection, PreventsADropEvenAtANodeThatHasNotLearnedOfTheSetting) 
     EXPECT_TRUE(administer(cluster, port::DropTable{"default"}, 2).ok());
 }
 
+TEST(TableSettings, RulesForWritesTakeEffectWithoutANewRing) {
+    TestCluster cluster(3);
+    const auto set = [&cluster](const char* name, const char* value) {
+        ASSERT_TRUE(administer(cluster, port::AlterTable{"default", {{name, value}}}).ok());
+        cluster.run(seconds(1));
+    };
+    set("read-only", "true");
+    EXPECT_FALSE(cluster.call(2, overwriting("value")).ok());
+    set("read-only", "false");
+    set("blind-puts", "false");
+    EXPECT_TRUE(cluster.call(2, overwriting("value")).ok());
+    EXPECT_FALSE(cluster.put(2, "key", "sibling").ok());
+}
+
 }  // namespace
 }  // namespace ashlar::test
