@@ -54,6 +54,22 @@ TEST_F(Availability, AReadThatAnOverloadedReplicaCouldServeDoesNotFailAsUnavaila
     EXPECT_EQ(read.failure->error.code, Code::overloaded) << read.value();
 }
 
+TEST_F(Availability, AWriteThatNeedsAHungReplicaDoesNotHoldUpOtherWritesOfItsKey) {
+    for (const port::Call call : {port::Call::remove, port::Call::put_if}) {
+        start();
+        hang({3});
+        port::Request demanding = TestNode::order_of(call, "key");
+        demanding.consistency = all;
+        demanding.strict = true;
+        const port::Ticket first = cluster->at(1).send(demanding);
+        const port::Ticket second = cluster->at(1).send(overwriting("new"));
+        cluster->run(milliseconds(900));
+        EXPECT_FALSE(cluster->at(1).take(first));
+        const auto answer = cluster->at(1).take(second);
+        EXPECT_TRUE(answer && answer->ok());
+    }
+}
+
 TEST_F(Availability, StrictReadsAndOlderClientsDoNotCountEmptyFallbackNodes) {
     start();
     cluster->lose({2, 3});

@@ -37,6 +37,7 @@ public:
 private:
     void speculate(const port::Turn& turn, Operation& op);
     void pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRequest& ask);
+    void yield_key(const port::Turn& turn, base::SlotId was, NodeId silent);
     void repeat_stage(const port::Turn& turn, base::SlotId was);
 
     const CoordinatorContext& context_;

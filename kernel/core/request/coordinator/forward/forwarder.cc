@@ -182,8 +182,7 @@ void Forwarder::take_back(Operation& op) {
 /// Continues after a node has failed. Returns false if no node is left that could respond.
 bool Forwarder::try_others(const port::Turn& turn, Operation& op) {
     if (!op.awaits_replicas()) return ask_next(turn, op);
-    const auto is_timely = [](const ReplicaRequest& ask) { return ask.is_waiting() && !ask.is_silent(); };
-    if (std::ranges::none_of(op.asks, is_timely)) pass_by(turn, op);
+    if (op.awaits_only_silent()) pass_by(turn, op);
     return true;
 }
 

@@ -71,6 +71,11 @@ struct Round : RoundFields {
     bool awaits_replicas() const {
         return std::any_of(asks.begin(), asks.end(), [](const ReplicaRequest& ask) { return ask.is_waiting(); });
     }
+    /// Whether every request has been answered or is overdue, so that nothing better can be expected.
+    bool awaits_only_silent() const {
+        return std::none_of(asks.begin(), asks.end(),
+                            [](const ReplicaRequest& ask) { return ask.is_waiting() && !ask.is_silent(); });
+    }
     /// A node that was not asked can respond too, if it has taken over the address of a lost replica.
     bool has_asked(NodeId node) const {
         return std::any_of(asks.begin(), asks.end(),

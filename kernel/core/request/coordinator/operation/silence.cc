@@ -18,7 +18,7 @@ bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask, NodeId sel
         case Stage::forwarded:
             return !ask.is_covered;
         case Stage::reading:
-            if (op.strict && !op.tolerates_partial_read()) return !ask.is_silent() && op.reads_at_least_write_quorum();
+            if (op.strict && !op.tolerates_partial_read()) return !ask.is_silent() && op.writes();
             return !ask.is_silent() || (op.candidates.empty() && !ask.is_covered);
         default:
             return false;

@@ -41,7 +41,7 @@ enum class Stage : std::uint8_t {
         case admitted:
             return from == awaiting_start;
         case queued:
-            return is_routed || from == filling_page || from == with_leader;
+            return is_routed || from == reading || from == filling_page || from == with_leader;
         case reading:
             return is_routed || from == reading;
         case deciding:

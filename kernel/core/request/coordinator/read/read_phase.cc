@@ -19,13 +19,6 @@ Error too_few_readers(const Operation& op) {
     return too_few(op, "have complete data for its range");
 }
 
-/// Whether every request has been answered or is overdue, so that nothing better can be expected.
-bool has_only_silent_requests(const Operation& op) {
-    for (const ReplicaRequest& ask : op.asks)
-        if (ask.is_waiting() && !ask.is_silent()) return false;
-    return true;
-}
-
 /// Counts the responses to the read before a strict write against the write's own consistency level.
 std::optional<Quorum> as_write_quorum(const Operation& op, const tables::ServedTable& table) {
     auto needs = table.placement->needs(op.write_level, op.token);
@@ -56,7 +49,7 @@ Progress continue_partial_read(const Operation& op, bool is_short) {
 /// The read before a strict write needs only as many replicas as the write.
 Progress continue_as_write_quorum(const Operation& op, const tables::ServedTable& table, bool is_short) {
     const std::optional<Quorum> quorum = as_write_quorum(op, table);
-    if (has_only_silent_requests(op) && quorum && quorum->enough()) return std::optional<View>(op.gathered);
+    if (op.awaits_only_silent() && quorum && quorum->enough()) return std::optional<View>(op.gathered);
     if (op.awaits_replicas() && (!is_short || (quorum && !quorum->impossible({})))) return not_yet;
     return too_few_readers(op);
 }
@@ -64,7 +57,7 @@ Progress continue_as_write_quorum(const Operation& op, const tables::ServedTable
 /// Any other read may be completed by substitutes, and is then degraded.
 Progress continue_with_substitutes(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
     const Substitutes which = op.avoids_degraded ? Substitutes::with_key : Substitutes::all;
-    if (has_only_silent_requests(op) && op.reading.has_substitutes && accept_degraded(turn, op, table, which))
+    if (op.awaits_only_silent() && op.reading.has_substitutes && accept_degraded(turn, op, table, which))
         return std::optional<View>(op.gathered);
     const Quorum quorum = with_substitutes(op, table, which);
     if (op.awaits_replicas() && !quorum.impossible(candidate_datacentres(op, table))) return not_yet;
@@ -179,7 +172,7 @@ Progress ReadPhase::ask_enough(const port::Turn& turn, Operation& op) {
     }
     if (ops_.await_others(turn, op)) return not_yet;
     // This is the usual case: the pending responses are enough, and none of them is overdue.
-    if (!has_only_silent_requests(op) && !op.quorum.impossible({})) return not_yet;
+    if (!op.awaits_only_silent() && !op.quorum.impossible({})) return not_yet;
     const bool is_short = op.quorum.impossible(candidate_datacentres(op, *table));
     if (is_short && count_returned(context_, op)) return ask_enough(turn, op);
     if (op.tolerates_partial_read()) return continue_partial_read(op, is_short);
