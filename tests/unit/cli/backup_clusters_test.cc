@@ -149,6 +149,12 @@ TEST(BackupRetention, PartialBackupsNeverCauseCompleteOnesToBePruned) {
     EXPECT_EQ(kept(all, {}, rule), (std::set<std::string>{"20260104-000000", "20260105-000000"}));
 }
 
+Result<std::int64_t> delete_from(Store& store, const std::set<std::string>& ids) {
+    const auto contents = contents_of(store);
+    Manifests manifests(store, *contents);
+    return delete_backups(manifests, ids);
+}
+
 TEST_F(SharedBackupStore, DeletingAnAbandonedBackupKeepsTheFilesOfABackupInProgress) {
     Manifest broken = made("20260102-000000", orders_id, n1);
     broken.given_up = true;
@@ -161,8 +167,7 @@ TEST_F(SharedBackupStore, DeletingAnAbandonedBackupKeepsTheFilesOfABackupInProgr
     add(broken, unfinished_end);
     add(running, unfinished_end);
     write(n2 + "-not-listed-yet.data", "data");
-    auto contents = contents_of(*store_);
-    EXPECT_EQ(*delete_backups(*store_, *contents, {"20260102-000000"}), 1);
+    EXPECT_EQ(*delete_from(*store_, {"20260102-000000"}), 1);
     EXPECT_EQ(names(), (std::set<std::string>{"20260101-000000.backup", "20260103-000000.unfinished",
                                               n1 + "-f-20260101-000000.data", n2 + "-f-20260103-000000.data",
                                               n2 + "-not-listed-yet.data"}));
@@ -193,16 +198,19 @@ TEST_F(SharedBackupStore, OnlyThisClustersBackupsWithADamagedOrEmptyManifestAreP
     write("notes.backup", "");
     auto contents = contents_of(*store_);
     const ThisCluster orders = cluster(orders_id, n1);
-    EXPECT_EQ(broken_backups(*store_, *contents, orders, ""), cut);
-    EXPECT_EQ(broken_backups(*store_, *contents, orders, "20260106-000000"), cut)
-        << "it may be the newest that can be mended";
+    const auto broken_before = [&](const std::string& id) {
+        Manifests manifests(*store_, *contents);
+        return broken_backups(manifests, orders, id);
+    };
+    EXPECT_EQ(broken_before(""), cut);
+    EXPECT_EQ(broken_before("20260106-000000"), cut) << "it may be the newest that can be mended";
     std::set<std::string> with_changed = cut;
     with_changed.insert("20260106-000000");
-    EXPECT_EQ(broken_backups(*store_, *contents, orders, "20260109-000000"), with_changed);
+    EXPECT_EQ(broken_before("20260109-000000"), with_changed);
     // If the store lists no file sizes, a truncated file cannot be told from a read that failed silently. No backup may
     // then count as broken.
     for (auto& [name, bytes] : contents->names) bytes = std::nullopt;
-    EXPECT_TRUE(broken_backups(*store_, *contents, orders, "").empty());
+    EXPECT_TRUE(broken_before("").empty());
 }
 
 TEST_F(SharedBackupStore, DeletingABackupKeepsTheFilesOfAnotherClusterWhoseManifestIsDamaged) {
@@ -210,11 +218,11 @@ TEST_F(SharedBackupStore, DeletingABackupKeepsTheFilesOfAnotherClusterWhoseManif
     add(made("20260102-000000", wiki_id, n2));
     auto text = store_->read_whole("20260102-000000.backup", manifest_bytes_max);
     write("20260102-000000.backup", text->substr(0, text->size() - 30));
-    EXPECT_EQ(*delete_backups(*store_, *contents_of(*store_), {"20260101-000000"}), 1);
+    EXPECT_EQ(*delete_from(*store_, {"20260101-000000"}), 1);
     EXPECT_EQ(names(), (std::set<std::string>{"20260102-000000.backup", n2 + "-f-20260102-000000.data"}));
     // The manifest of a later release cannot be read and may refer to any file, so nothing may be deleted.
     write("20260103-000000.backup", "{\"ashlar_backup\":2,\"id\":\"20260103-000000\"}\n");
-    EXPECT_FALSE(delete_backups(*store_, *contents_of(*store_), {"20260102-000000"}));
+    EXPECT_FALSE(delete_from(*store_, {"20260102-000000"}));
 }
 
 Manifest counted(const std::string& id, const std::string& cluster_id, const std::string& node, std::int64_t began_us,
