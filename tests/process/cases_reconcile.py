@@ -14,6 +14,7 @@ from cases_disaster_recovery import REPORTS, TwoSites, commands_under, kinds_in,
 from cases_feed import fill
 from cases_mirror import into, is_following
 from client import *  # noqa: F403
+from cluster import QUICK, Cluster
 from followers import Background, Cable, Churn, cli_of, exported, ok
 from harness import ASHLAR, closed_port, wait_until
 
@@ -112,6 +113,16 @@ class BadDeployment(Plans):
         self.assertIn("skipped\ta\texpired\n", said)
         self.assertIn("1 needed no change, 1 skipped", said)
         self.assertEqual(self.values(self.source, "default"), {"a": "bad"})
+
+    def test_a_plan_can_be_saved_again_by_an_editor_on_windows(self):
+        self.start()
+        self.run_all(self.source, "default", "put junk bad")
+        self.run_all(self.target, "default", "put gone good")
+        self.plan("default")
+        plan = pathlib.Path(self.file)
+        plan.write_text(plan.read_text() + "\n", encoding="utf-8-sig", newline="\r\n")
+        self.apply("--take", "new,removed")
+        self.assertEqual(self.values(self.source, "default"), {"gone": "good"})
 
     def test_keys_that_cannot_be_merged_are_reported(self):
         self.start()
@@ -426,11 +437,41 @@ class PurgedFailback(Plans):
             return ok(self.source, "reconcile", "list", self.file).count("purged") == 20 and self.plan("sessions") == {"surplus": 20}
         time.sleep(62)  # The shortest grace period that these settings allow.
         wait_until("the purge", are_purged)
-        self.assertIn("20 removed", self.mirror("carts"))
+        self.assertIn("cannot save", self.mirror("carts", "--save", self.workspace.file("none/saved"), code=1))
+        self.assertIn("20 removed", self.mirror("carts", "--save", self.workspace.file("saved.jsonl")))
+        self.assertEqual(len(self.saved()), 20)
         self.assertIn("20 surplus", self.mirror("sessions", code=6))
         self.apply("--take", "surplus")
         self.mirror("sessions")
         self.assertEqual([list(exported(cli, table)) for cli in (self.source, self.target) for table in ("sessions", "carts")], [["kept"]] * 4)
+
+
+class DamagedFailback(Plans):
+    long = True
+
+    def test_a_failback_keeps_the_keys_of_a_node_that_the_promoted_site_has_lost(self):
+        self.east = self.workspace.daemon("east", cluster__name="east").start()
+        cluster = Cluster(self.workspace, name="west", **QUICK).start()
+        self.west = cluster.daemons[0]
+        self.source, self.target = cli_of(self.east), cli_of(self.west)
+        ok(self.source, "table", "create", "t", "--changes", "1h", "--replicas", "1")
+        fill(self.source, "t", ["key-%d" % number for number in range(100)])
+        time.sleep(0.5)  # The mirror assumes that very recent writes may still have been in flight.
+        self.mirror("t")
+        ok(self.target, "table", "promote", "t")
+        ok(self.source, "table", "demote", "t")
+        self.reverse()
+        purges_begin = time.monotonic() + 62  # Before then, the time alone shows that no tombstone has been purged.
+        cluster.daemons[2].kill()
+        shutil.rmtree(cluster.daemons[2].data)
+        cluster.daemons[2].start()
+        time.sleep(purges_begin - time.monotonic())
+        wait_until("the replacement", lambda: self.source("export", "-t", "t").returncode == 0)
+        self.assertEqual(list(self.plan("t")), ["missing"])
+        self.assertEqual(list(kinds_in(self.mirror("t", code=6))), ["missing"])
+        self.apply("--take", "missing")
+        self.mirror("t")
+        self.assertEqual([len(exported(cli, "t")) for cli in (self.source, self.target)], [100, 100])
 
 
 class SecuredSites(TwoSites):

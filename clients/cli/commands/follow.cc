@@ -116,8 +116,8 @@ std::optional<Failure> finish_interval(const std::string& name, const std::strin
 
 std::optional<Failure> finish_target(const TypedTarget& typed, const Common& common, follow::Options& out) {
     const int tasks = out.check + out.compare + out.copy_back + !out.accept_loss.empty();
-    if (!out.save_file.empty() && !out.copy_back && out.accept_loss.empty())
-        return misused("--save requires --copy-back or --accept-loss");
+    if (!out.save_file.empty() && (typed.clients.empty() || out.compare))
+        return misused("--save requires --into, and cannot be combined with --compare");
     if (typed.clients.empty()) {
         const std::string others = out.into_table + typed.admin + typed.tls_dir + typed.lease + typed.report_every;
         if (others.empty() && !typed.is_plaintext && tasks == 0 && !out.force) return std::nullopt;

@@ -22,7 +22,7 @@ struct Options {
     bool compare = false;
     bool copy_back = false;
     std::string accept_loss;  ///< The ID that the mirror printed when it stopped, or empty.
-    std::string save_file;    ///< Receives the values that --copy-back or --accept-loss replaces. Empty for a default.
+    std::string save_file;    ///< Receives the values that a rescue or a failback replaces. Empty for a default.
     std::int64_t lease_ms = 10'000;
     std::int64_t report_every_ms = 10'000;
 };

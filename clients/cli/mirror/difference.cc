@@ -80,7 +80,9 @@ bool is_target_later(const Entry& source, const Entry& target, const Baseline& b
 Difference without_trace_at_source(Change at_target, const Baseline& baseline) {
     if (at_target == Change::yes && baseline.fork->target_us != 0)
         return {Kind::lost_write, "the copy got the value after the tables parted, and the table has no trace of it"};
-    if (at_target == Change::no && baseline.is_source_complete)
+    const bool is_purge_likely = !baseline.fork || (baseline.has_kept_nodes &&
+                                                    baseline.source_clock_us >= baseline.synced_us + shortest_grace_us);
+    if (at_target == Change::no && baseline.is_source_complete && is_purge_likely)
         return {Kind::removed, "the table once had the value, and has purged the tombstone of its removal"};
     return {Kind::missing, "the table has either lost the key, or removed it and purged the tombstone"};
 }

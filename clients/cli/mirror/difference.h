@@ -10,6 +10,9 @@
 
 namespace ashlar::cli::mirror {
 
+/// No node purges a tombstone sooner than this, whatever its limits.tombstone_grace.
+inline constexpr std::int64_t shortest_grace_us = 60'000'000;
+
 /// Returns the kind of a CRDT, or an empty string for a plain value.
 std::string crdt_kind(const thrift::VersionValue& version);
 /// Whether a single ordinary put or remove can store these values, because there are no siblings and no CRDT.
@@ -66,6 +69,7 @@ struct Fork {
     bool is_lossless = false;  ///< The target stopped taking writes before `target_us`, so the source has all of them.
     bool is_failback = false;  ///< The source is the table that was promoted, and has not lost its majority since.
     bool is_replaced = false;  ///< The target was a copy of another table, from whose backup the source may stem.
+    std::vector<std::string> nodes = {};  ///< The members of the promoted table's cluster at the promotion, if known.
 };
 
 /// What is known about the common past of the two tables. By default, the target is an earlier state of the source.
@@ -81,7 +85,8 @@ struct Baseline {
     bool has_merged = false;          ///< The source's sets and maps have been given the elements of the target's.
     bool is_for_plan = false;         ///< An operator may remove the keys that count as new. A mirror only copies them.
     std::int64_t source_clock_us = 0;
-    std::int64_t skew_us = 0;  ///< How far the target's clock is ahead of the source's.
+    std::int64_t skew_us = 0;     ///< How far the target's clock is ahead of the source's.
+    bool has_kept_nodes = false;  ///< All of Fork::nodes are still members. A node that loses its disk gets a new ID.
 };
 
 /// Classifies a key whose values differ.

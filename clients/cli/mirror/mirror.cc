@@ -14,8 +14,6 @@ constexpr std::chrono::seconds room_search_pause(30);
 
 /// How often the settings of the two tables are compared, and how soon that is tried again after a failure.
 constexpr std::chrono::seconds settings_pause(10), unknown_settings_pause(300);
-/// No node purges a tombstone sooner than this, whatever its limits.tombstone_grace.
-constexpr std::int64_t shortest_grace_us = 60'000'000;
 
 Failure stop_failure(const Stop& stop, const Job& job) {
     const char* rescue =
@@ -374,10 +372,13 @@ private:
     /// Writes changes to the target. `shows_removals` means that a key which was really removed at the source must have
     /// a tombstone there. A key that is gone without one has then been lost, and the mirror stops.
     Result<Done> write(std::vector<Entry> changes, bool shows_removals) {
-        // The audit has accepted the keys that a promoted table has removed and purged.
-        const bool is_checked =
-            shows_removals && !has_consent() && !baseline_of(lock_.record(), link_).is_source_complete;
-        const auto unexplained = writer_.apply(std::move(changes), is_checked ? Removes::only_explained : Removes::any);
+        // The audit has accepted the keys that a promoted table seems to have removed and purged. It cannot notice
+        // every loss, so their values are saved.
+        const bool is_failback = baseline_of(lock_.record(), link_).is_source_complete;
+        const Removes removes = !shows_removals || has_consent() ? Removes::any
+                                : is_failback                    ? Removes::saving_unexplained
+                                                                 : Removes::only_explained;
+        const auto unexplained = writer_.apply(std::move(changes), removes);
         if (!unexplained) return unexplained.failure();
         if (!*unexplained) return Done{};
         const auto findings = audit();

@@ -2,6 +2,7 @@
 
 #include <fstream>
 
+#include "import/decode.h"
 #include "import/json_form.h"
 #include "kit/text.h"
 #include "output/entry_line.h"
@@ -54,15 +55,19 @@ std::string plan_line(const PlanEnd& end) {
 Result<PlanEnd> read_plan(const std::string& path, const std::function<Result<Done>(Step)>& on_step) {
     std::ifstream file(path);
     if (!file) return cannot("read", path);
-    std::int64_t steps = 0;
-    for (std::string line; std::getline(file, line); ++steps) {
+    std::int64_t steps = 0, number = 1;
+    for (std::string line; std::getline(file, line); ++number) {
+        // An editor may have added a byte order mark, carriage returns or empty lines.
+        if (line.starts_with(import::utf8_mark)) line.erase(0, import::utf8_mark.size());
+        if (line.ends_with('\r')) line.pop_back();
+        if (line.empty()) continue;
         Step step;
         try {
             const boost::json::object object = boost::json::parse(line).as_object();
             if (object.contains("plan")) {
                 if (object.at("plan").as_int64() > json_schema)
                     return failed(path + " has the format of a later release: use the version of ashlar that made it");
-                if (object.at("steps").as_int64() < steps || file.peek() != EOF) break;
+                if (object.at("steps").as_int64() < steps || (file >> std::ws).peek() != EOF) break;
                 return PlanEnd{text_in(object, "table"), text_in(object, "table_id"), steps};
             }
             step = parse_step(line, object);
@@ -70,9 +75,9 @@ Result<PlanEnd> read_plan(const std::string& path, const std::function<Result<Do
             break;  // Boost.JSON throws for invalid text, and for a member that is missing or has another type.
         }
         if (auto done = on_step(std::move(step)); !done) return done.failure();
+        ++steps;
     }
-    return failed(
-        kit::text(path, " is not a complete plan (line ", steps + 1, "): make one with ashlar reconcile plan"));
+    return failed(kit::text(path, " is not a complete plan (line ", number, "): make one with ashlar reconcile plan"));
 }
 
 }  // namespace ashlar::cli::mirror

@@ -75,6 +75,7 @@ public:
     std::string prefix;  ///< Limits list() to the keys that begin with it.
     client::TableKind kind = client::TableKind::unknown;
     std::size_t batch_max = 1;
+    std::vector<std::string> nodes;  ///< The IDs of the cluster's members, if the table is a promoted source.
 };
 
 /// Divides items into batches that are small enough for one call to the table.

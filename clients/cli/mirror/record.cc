@@ -55,6 +55,7 @@ void each_member(auto& record, const auto& visit) {
     visit("fork_lossless", record.fork->is_lossless);
     visit("fork_failback", record.fork->is_failback);
     visit("fork_replaced", record.fork->is_replaced);
+    visit("fork_nodes", record.fork->nodes);
 }
 
 /// Numbers are limited to a range in which no calculation with them can overflow.
@@ -124,9 +125,15 @@ bool has_lost_data(const Record& record, const TableState& source) {
 Baseline baseline_of(const Record& record, const Link& link) {
     const Progress& progress = record.progress;
     const bool is_intact = !progress.is_incomplete && !progress.is_repairing;
-    if (const auto& fork = record.fork; fork && progress.is_forked)
-        return {fork->source_us, fork, is_intact && fork->source_us != 0,
-                fork->is_failback && !has_lost_data(record, link.state(Side::source))};
+    if (const auto& fork = record.fork; fork && progress.is_forked) {
+        Baseline out{fork->source_us, fork, is_intact && fork->source_us != 0,
+                     fork->is_failback && !has_lost_data(record, link.state(Side::source))};
+        const auto is_member = [&link](const std::string& id) {
+            return std::ranges::count(link.source.nodes, id) != 0;
+        };
+        out.has_kept_nodes = !fork->nodes.empty() && std::ranges::all_of(fork->nodes, is_member);
+        return out;
+    }
     if (progress.synced_us == 0) return {progress.started_us - link.skew_us(), {}, false, false};
     const std::int64_t synced_us =
         progress.source_synced_us != 0 ? progress.source_synced_us : progress.synced_us - link.skew_us();

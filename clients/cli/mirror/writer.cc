@@ -89,6 +89,7 @@ Result<std::optional<std::string>> Writer::apply_batch(std::span<Entry> changes,
     Tasks open;
     for (Task& task : tasks) {
         task.is_unexplained = removes == Removes::only_explained && !has_history(task);
+        task.must_save = saves || (removes == Removes::saving_unexplained && !has_history(task));
         open.push_back(&task);
     }
     for (int round = 0; !open.empty(); ++round) {
@@ -142,7 +143,7 @@ Result<Done> Writer::compare(Tasks& tasks) {
 Result<Done> Writer::write(Tasks& tasks) {
     std::vector<Entry> replaced;
     for (const Task* task : tasks) {
-        if (!saves || task->only_marks) continue;
+        if (!task->must_save || task->only_marks) continue;
         const auto is_new = [&](const auto& one) {
             return known_.insert(kit::hash64(one.value, kit::hash64(task->key))).second;
         };

@@ -23,8 +23,8 @@ Result<Done> write_persistently(Link& link, Lock* lock, std::vector<Write*> open
 
 class Writer {
 public:
-    /// Whether any key may be removed from the target, or only keys for which the source has a tombstone.
-    enum class Removes : std::uint8_t { any, only_explained };
+    /// Which keys may be removed from the target. A removal is explained if the source has its tombstone.
+    enum class Removes : std::uint8_t { any, saving_unexplained, only_explained };
 
     Writer(Link& link, Lock& lock) : link_(link), lock_(lock) {}
 
@@ -38,7 +38,7 @@ private:
     struct Task : Write {
         using Write::Write;
 
-        bool is_unexplained = false, was_different = false;
+        bool is_unexplained = false, must_save = false, was_different = false;
         Entry found;
     };
     using Tasks = std::vector<Task*>;

@@ -272,7 +272,8 @@ std::string World::run_failback() {
     pause_mirror();
     const Record first_mirror = *stored_record();
     target_.state.clock_us = ++now_us_;
-    const Record note = promotion_note({first_mirror}, target_.state);
+    Record note = promotion_note({first_mirror}, target_.state);
+    note.fork->nodes = {"kept"};
 
     std::swap(source_, target_);
     source_.state.is_target = false;

@@ -193,6 +193,7 @@ public:
         name = "t";
         kind = world_.kind_;
         batch_max = 5;
+        nodes = {"kept"};
     }
 
     void try_another_node() override {}
