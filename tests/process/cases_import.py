@@ -196,6 +196,26 @@ class Files(OneNode):
         export = self.cli("export", "-t", table).stdout.splitlines()
         return done, {entry["key"]: entry["value"] for entry in map(json.loads, export) if "key" in entry}
 
+    def test_a_truncated_array_and_input_after_a_gzip_member_fail_the_import(self):
+        array = json.dumps([{"key": "k%d" % number, "value": "v"} for number in range(1000)], indent=1)
+        for name, text, cause in (("half.json", array[:len(array) // 2], b"no closing bracket"),
+                                  ("appended.jsonl.gz", gzip.compress(lines(5).encode()) + lines(5).encode(), b"damaged or truncated")):
+            with self.subTest(name):
+                done, _ = self.stored(name, text)
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(cause, done.stderr)
+
+    def test_a_short_row_and_an_empty_file_fail_only_a_strict_import(self):
+        for name, text in ("short.csv", "id,a,b\n1,x,y\n2,x,y\n3,x"), ("blank.json", "\n"):
+            with self.subTest(name):
+                self.assertEqual([self.stored(name, text, *strict)[0].returncode for strict in ([], ["--strict"])], [0, 1])
+        self.assertEqual(self.stored("none.json", "[]", "--strict")[0].returncode, 0)
+        self.assertEqual(self.cli("import", "-", "--format", "json", "--strict").returncode, 0)
+
+    def test_the_sep_line_of_a_joined_file_is_not_a_record(self):
+        done, there = self.stored("joined.csv", "".join("\ufeffsep=;\r\nkey;value\r\n%s;1\r\n" % key for key in "ab").encode(), "--strict")
+        self.assertEqual((done.returncode, there), (0, {"a": "1", "b": "1"}))
+
     def test_keys_that_appear_more_than_once_are_reported(self):
         done, there = self.stored("cities.csv", "country,city\nFR,Paris\nFR,Lyon\nFR,Nice\nDE,Bonn\nDE,Ulm\nIT,Rome\n")
         self.assertEqual(done.returncode, 0)

@@ -142,7 +142,7 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     const auto beyond = fields.begin() + static_cast<std::ptrdiff_t>(std::min(fields.size(), names_.size()));
     const bool more = std::any_of(beyond, fields.end(), [](const std::string& field) { return !field.empty(); });
     // Spreadsheets leave out the last empty cells. A row of one cell is more likely a remark below the table.
-    if (fields.size() < names_.size() && fields.size() > 1 && !more) {
+    if (fields.size() < names_.size() && fields.size() > 1 && !more && !columns_.refuses_short_rows) {
         std::vector<std::string> filled = fields;
         filled.resize(names_.size());
         return record_of(filled);
@@ -177,12 +177,14 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     return out;
 }
 
-/// Files that were concatenated repeat the header, and perhaps the byte order mark before it.
+/// Files that were concatenated repeat the header, and perhaps a byte order mark or a line "sep=;" before it.
 bool CsvRows::is_header(const std::vector<std::string>& fields) const {
+    const std::string mark(utf8_mark);
+    if (fields.size() == 2 && fields[1].empty() && (fields[0] == "sep=" || fields[0] == mark + "sep=")) return true;
     if (names_.size() < 2 || fields.size() < names_.size()) return false;
     for (std::size_t i = fields.size(); i-- > 1;)
         if (trimmed(fields[i]) != (i < names_.size() ? names_[i] : "")) return false;
-    const std::string first = trimmed(fields[0]), mark(utf8_mark);
+    const std::string first = trimmed(fields[0]);
     return first == names_[0] || first == mark + names_[0] || first == mark + '"' + names_[0] + '"';
 }
 

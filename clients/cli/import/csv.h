@@ -22,6 +22,7 @@ struct CsvColumns {
     bool any_bytes = false;                ///< fields need not be UTF-8
     std::optional<bool> has_escapes = {};  ///< Whether a backslash is an escape character, if the user has said so.
     MoreFields more = {};
+    bool refuses_short_rows = false;
 };
 
 class CsvRows : public Reader {

@@ -1,10 +1,10 @@
 #include "import/json_records.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "import/decode.h"
 #include "import/json_form.h"
+#include "import/json_scan.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {
@@ -47,7 +47,7 @@ bool JsonRecords::skip_between() {
         if (c == '[' && opens_array()) {
             begun_ = awaits_bracket_ = place_.in_array = place_.shares_line = true;
         } else if (c == ']' && place_.in_array) {
-            awaits_bracket_ = false;
+            awaits_bracket_ = is_among_objects_ = false;
         } else if (c != '\n' && c != ',' && !is_gap(c)) {
             begun_ = true;
             return true;
@@ -103,6 +103,17 @@ std::string JsonRecords::remark() const {
     return out;
 }
 
+/// Whether the input ends in the middle of an object that is well formed so far.
+bool JsonRecords::ends_within_object() {
+    JsonScan scan;
+    for (std::size_t at = 0; scan.state() == JsonScan::State::more && at < lines_.peek_bytes_max();) {
+        const std::string_view rest = lines_.ahead(at + 1).substr(at);
+        if (rest.empty()) return true;
+        at += scan.consume(rest);
+    }
+    return false;
+}
+
 /// `extent` is what was scanned of the value, and is empty for text outside an array that does not begin with a brace.
 Found JsonRecords::refuse_damaged(const JsonExtent& extent) {
     const std::uint64_t line = lines_.number();
@@ -132,6 +143,8 @@ Found JsonRecords::read_value() {
     const JsonExtent extent =
         place_.in_array || lines_.ahead().front() == '{' ? peek_json_value(lines_, 0) : JsonExtent{};
     const bool is_whole = extent.is_complete && !ends_too_early(lines_, extent.bytes, place_);
+    is_among_objects_ = is_among_objects_ || (awaits_bracket_ && lines_.ahead().front() == '{');
+    is_cut_ = is_cut_ || (is_among_objects_ && !extent.is_complete && ends_within_object());
     Found out = !is_whole     ? refuse_damaged(extent)
                 : is_doubtful ? refuse("object that may be part of an earlier malformed record")
                               : record_in(lines_.ahead().substr(0, extent.bytes));
@@ -151,8 +164,9 @@ Found JsonRecords::next() {
     const std::uint64_t line = lines_.number();
     if (more) {
         out = read_value();
-    } else if (std::exchange(awaits_bracket_, false)) {
-        out = refuse("the array has no closing bracket, so the file may be truncated");
+    } else if (awaits_bracket_ || is_cut_ || (is_among_objects_ && lines_.last_sign() != ']')) {
+        // The closing bracket may have been skipped with a damaged record, but it is then the last sign of the input.
+        lines_.fail("the array has no closing bracket, so the file is probably truncated");
     }
     if (!lines_.trouble().empty()) out = Found();
     out.line = line;

@@ -28,6 +28,7 @@ private:
     bool opens_array();
     /// Reads one JSON value, and returns its record or the reason for refusing it.
     Found read_value();
+    bool ends_within_object();
     Found refuse_damaged(const JsonExtent& extent);
     Found record_in(std::string_view text);
     void skip_line_end();
@@ -41,7 +42,9 @@ private:
     JsonDoubt doubt_;
     bool is_first_on_line_ = true;
     bool begun_ = false;
-    bool awaits_bracket_ = false;  ///< An array is open, and no damaged record can have hidden its end.
+    bool awaits_bracket_ = false;    ///< An array is open, and no damaged record can have hidden its end.
+    bool is_among_objects_ = false;  ///< An array of objects has begun, and its end has not been seen.
+    bool is_cut_ = false;            ///< The input ends within one of those objects.
     bool is_from_cqlsh_ = false;
     bool met_record_ = false, met_ttl_ = false, met_long_ttl_ = false;
 };

@@ -56,6 +56,8 @@ std::string_view Lines::ahead(std::size_t least) {
 void Lines::take(std::size_t bytes) {
     const char* from = block_.data() + at_;
     number_ += static_cast<std::uint64_t>(std::count(from, from + bytes, '\n'));
+    const auto last = std::string_view(from, bytes).find_last_not_of(" \t\r\n");
+    if (last != std::string_view::npos) last_sign_ = from[last];
     at_ += bytes;
     offset_ += bytes;
 }

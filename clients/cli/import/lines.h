@@ -49,6 +49,10 @@ public:
     std::uint64_t number() const { return number_; }
     std::size_t line_bytes_max() const { return line_bytes_max_; }
     const std::string& trouble() const { return trouble_; }
+    /// Lets a reader report that the input as a whole is unusable. An earlier trouble is kept.
+    void fail(const std::string& why) { trouble_ = trouble_.empty() ? why : trouble_; }
+    /// The last byte that was taken, other than white space.
+    char last_sign() const { return last_sign_; }
 
 private:
     bool fill();
@@ -60,6 +64,7 @@ private:
     std::string block_;
     std::size_t at_ = 0;  ///< of block_, what is before it was taken
     std::string trouble_;
+    char last_sign_ = 0;
 };
 
 }  // namespace ashlar::cli::import

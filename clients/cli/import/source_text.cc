@@ -19,6 +19,13 @@ constexpr std::size_t ion_mark_bytes = 8, format_bytes = 4096, text_bytes = 64 *
 constexpr std::size_t record_bytes_least = 48 * 1024 * 1024;
 constexpr std::size_t bytes_spelled = 24;
 
+/// Whether the input is readable, and has nothing but a little white space.
+bool is_empty_input(Lines& lines) {
+    constexpr std::size_t most = 1024;
+    const std::string_view head = lines.ahead(most);
+    return head.size() < most && json_trimmed(head).empty() && lines.trouble().empty();
+}
+
 }  // namespace
 
 Result<std::unique_ptr<SourceText>> SourceText::open(const Import& wanted) {
@@ -101,12 +108,15 @@ Result<Done> SourceText::open_reader(std::size_t entry_bytes_max, const std::str
     const MoreFields more{wanted_.more_key_fields, separator, wanted_.expires_field};
     const auto has_escapes = wanted_.escape.empty() ? std::nullopt : std::optional(wanted_.escape == "backslash");
     lines_ = std::make_unique<Lines>(std::move(text_), bound);
+    // A pipe is exempt, because the export of an empty table writes nothing to it.
+    if (format_ == "json" && wanted_.strict && input_->regular() && !input_->is_export() && is_empty_input(*lines_))
+        return failed(wanted_.file + ": the JSON file is empty");
     if (format_ == "json") reader_ = std::make_unique<JsonRecords>(*lines_, wanted_.key_field, wanted_.ttl_field, more);
     if (format_ == "control") reader_ = std::make_unique<ControlParagraphs>(*lines_);
     if (format_ != "csv") return Done{};
     auto rows = std::make_unique<CsvRows>(
         *lines_, CsvColumns{wanted_.key_field, wanted_.value_column, wanted_.delimiter, wanted_.header_line,
-                            wanted_.encoding == any_bytes, has_escapes, more});
+                            wanted_.encoding == any_bytes, has_escapes, more, wanted_.strict});
     const auto flaw = rows->open();
     if (flaw) return failed(wanted_.file + ": " + (lines_->trouble().empty() ? *flaw : lines_->trouble()));
     reader_ = std::move(rows);

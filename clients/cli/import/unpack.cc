@@ -72,9 +72,13 @@ public:
             const int more = packed_.fill();
             if (more < 0) return more;
             if (more == 0 && within_ && !full_) return damaged();
-            // After a gzip member, ignore any bytes that do not begin another one. They are padding, as on tapes.
-            if (!within_ && (more == 0 || packed_.rest().front() != '\x1f')) break;
+            if (!within_ && more == 0) break;
             const std::string_view rest = packed_.rest();
+            // Zero bytes after a member are padding, as on tapes. Anything else must be another member.
+            if (!within_ && rest.front() == '\0') {
+                packed_.consume(std::min(rest.find_first_not_of('\0'), rest.size()));
+                continue;
+            }
             stream_.next_in = const_cast<Bytef*>(reinterpret_cast<const Bytef*>(rest.data()));
             stream_.avail_in = static_cast<uInt>(rest.size());
             stream_.next_out = reinterpret_cast<Bytef*>(into);
@@ -118,7 +122,7 @@ public:
             }
             if (::ZSTD_isError(left) != 0) return damaged();
             within_ = left != 0;
-            full_ = out.pos == size;
+            full_ = within_ && out.pos == size;
             if (out.pos > 0) return static_cast<std::ptrdiff_t>(out.pos);
         }
     }

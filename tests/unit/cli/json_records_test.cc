@@ -155,9 +155,20 @@ TEST(JsonRecords, ReadsFilesThatWereConcatenated) {
               (Texts{"1={\"id\":1}", "2={\"id\":2}", "3={\"id\":3}"}));
 }
 
-TEST(JsonRecords, AnArrayThatEndsBetweenTwoRecordsIsReported) {
-    EXPECT_EQ(read_json("[{\"id\":1},\n", "id"),
-              (Texts{"1={\"id\":1}", "!the array has no closing bracket, so the file may be truncated"}));
+TEST(JsonRecords, AnArrayThatIsCutAnywhereIsAFailureOfTheInput) {
+    const auto fails = [](const std::string& text) {
+        Lines lines(text_source(text), 4096);
+        JsonRecords reader(lines, "id");
+        all_found(reader);
+        return !lines.trouble().empty();
+    };
+    for (const std::string text : {R"([{"id":1},{"id":2,"l":[[1],{"t":"a]"}]},{"id":3}])",
+                                   "[\n {\n  \"id\": 1,\n  \"l\": [\n   1\n  ]\n },\n {\n  \"id\": 2\n }\n]",
+                                   "[\n{\"id\":1,,},\n{\"id\":2},\n{\"id\":3,,}\n]"})
+        for (std::size_t size = 1; size <= text.size(); ++size)
+            EXPECT_EQ(fails(text.substr(0, size)), size < text.size()) << text.substr(0, size);
+    for (const char* text : {"[INFO] started\n{\"id\":1}\n", "{\"id\":1}\n{\"id\":", "[{\"id\":1},{\"id\":2]\n"})
+        EXPECT_FALSE(fails(text)) << text;
 }
 
 TEST(JsonRecords, AnIntegerOfAnySizeCanBeTheKey) {

@@ -195,6 +195,24 @@ TEST(SourceText, AStreamInALegacyEncodingFailsAtItsFirstNonAsciiByteForAnyReadSi
     }
 }
 
+TEST(SourceText, OnlyZeroBytesMayFollowTheLastGzipMember) {
+    TestFolder folder;
+    const auto last_of = [&folder](const std::string& bytes) {
+        std::ofstream(folder / "a.jsonl", std::ios::binary) << bytes;
+        return records(folder / "a.jsonl").back();
+    };
+    const std::string a = "{\"key\":\"a\",\"value\":\"1\"}\n", b = "{\"key\":\"b\",\"value\":\"2\"}\n";
+    const std::string zeros(70'000, '\0');
+    EXPECT_EQ(last_of(gzipped(a) + zeros), "a=1");
+    EXPECT_EQ(last_of(gzipped(a) + zeros + gzipped(b)), "b=2");
+    for (const std::string& packed : {gzipped(a), zstd_packed(a)})
+        for (const std::string& tail : {b, zeros + b, std::string("x"), '\0' + gzipped(b).substr(1)})
+            EXPECT_NE(last_of(packed + tail).find("damaged or truncated"), std::string::npos);
+    // These frames end exactly where a read buffer does.
+    for (const std::size_t size : {1u << 16, 1u << 17, 1u << 20})
+        EXPECT_EQ(last_of(zstd_packed(std::string(size - a.size(), '\n') + a)), "a=1");
+}
+
 TEST(SourceText, ZstdWithALeadingSkippableFrameIsRead) {
     TestFolder folder;
     const std::string skipped("\x50\x2a\x4d\x18\x04\0\0\0\x09\0\0\0", 12);
