@@ -44,6 +44,12 @@ class MistakenCalls(unittest.TestCase):
             self.assertRaisesRegex(ashlar.Rejected, "not a single key", call, argument)
         self.assertEqual([entry.value for entry in self.table.get_many(["a", "b"])], ["1", "2"])
 
+    def test_a_mapping_or_a_set_is_not_taken_for_a_pair(self):
+        for pair in {"key": "k", "value": "v"}, {"k", "v"}:
+            self.assertRaisesRegex(ashlar.Rejected, r"\(key, value\) pair", self.table.put_many, [pair])
+        self.table.put_many([["c", "3"], {"key": "d", "value": "4"}.values()])
+        self.assertEqual(self.table.count(), 4)
+
     def test_a_consistency_level_may_be_written_in_any_case(self):
         self.assertEqual(self.table.get("a", consistency="QUORUM").value, "1")
 

@@ -141,6 +141,7 @@ class Table {
 
   /** @param {string | Uint8Array} key @param {import('./lock.js').LockOptions} options */
   async lock(key, options) {
+    if (typeof arguments[2] === 'function') throw new Rejected('lock() takes no callback: await the lock, do the work, and call its release()')
     check(options, 'lock')
     return this.#requests.withHook('lock', () => Lock.acquire(this.#requests, keyBytes(key), inSeconds(options) ?? {}))
   }
@@ -185,7 +186,8 @@ class Table {
     const pairs = Symbol.iterator in entries ? [.../** @type {Iterable<[string, any]>} */ (entries)] : Object.entries(entries)
     // If a key appears several times, its last value wins, as with separate puts.
     const items = new Map(pairs.map(pair => {
-      const [key, value] = itemsOf(pair, 'a [key, value] pair')
+      const [key, value, ...others] = itemsOf(pair, 'a [key, value] pair')
+      if (others.some(one => one !== undefined)) throw new Rejected('expected a [key, value] pair, not more items: pass a TTL as putMany(entries, { ttl })')
       const bytes = keyBytes(key)
       return [bytes.toString('latin1'), { key: bytes, data: this.#requests.kind.values.encode(value) }]
     }))

@@ -33,6 +33,7 @@ const KNOWN = {
   },
   json: {
     encode(value) {
+      if (typeof value?.then === 'function' && typeof value.toJSON !== 'function') throw new Rejected('the value is a promise: await it first')
       const text = JSON.stringify(value)
       if (text === undefined) throw another(value, 'JSON')
       return Buffer.from(text)

@@ -256,3 +256,14 @@ test('a consistency level may be written in any case', async () => {
   assert.equal((await table.get('a', { consistency: 'Quorum' })).value, 1)
   await assert.rejects(table.get('a', { consistency: 'ONE' }), { reason: 'quorum_required' })
 })
+
+test('a third item in a pair, a callback for a lock and a promise as a value are rejected', async () => {
+  const { table } = await open('serial')
+  await assert.rejects(table.putMany([['k', 'v', 60]]), /pass a TTL as/)
+  await assert.rejects(table.lock('k', { ttl: 30 }, () => {}), /takes no callback/)
+  await assert.rejects(table.put('k', Promise.resolve(1)), /await it first/)
+  await assert.rejects(table.putMany({ k: Promise.resolve(1) }), /await it first/)
+  assert.equal(await table.count(), 0)
+  await table.putMany([['k', { then: 'a word' }], ['none', null]])
+  assert.equal(await table.count(), 2)
+})

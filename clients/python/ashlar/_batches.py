@@ -1,7 +1,7 @@
 """Batch calls. A batch is split into parts that fit the node's limits, and only the items that failed are retried."""
 from __future__ import annotations
 
-from typing import Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Set, Tuple, TypeVar, Union
+from typing import AbstractSet, Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Set, Tuple, TypeVar, Union
 
 from . import _api as api, _codec as codec
 from ._calls import Calls, is_crowded, is_degraded, reading
@@ -134,8 +134,15 @@ def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limit
             {place: why for place, why in unread.items() if not isinstance(why, (Unavailable, NotAuthorized))})
 
 
+def checked_pair(pair: Iterable[Any]) -> Iterable[Any]:
+    """Rejects a mapping or a set of two, which would unpack into its keys, or in an arbitrary order."""
+    if isinstance(pair, (Mapping, AbstractSet)):
+        raise Rejected(f"expected a (key, value) pair, not a {type(pair).__name__}")
+    return several(pair, "a (key, value) pair")
+
+
 def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], quorum: Optional[Quorum]) -> Steps[None]:
-    pairs: Iterable[Any] = items.items() if isinstance(items, Mapping) else (several(pair, "a (key, value) pair") for pair in items)
+    pairs: Iterable[Any] = items.items() if isinstance(items, Mapping) else map(checked_pair, items)
     data = {key_bytes(key): calls.dump(value) for key, value in pairs}
     limits, encoded_ttl = calls.limits(timeout, quorum), ttl_fields(ttl, api.PUT_ITEM_TTL_S, api.PUT_ITEM_TTL_MS)
     failed = yield from put_all(calls, data, encoded_ttl, limits, timeout, quorum)
