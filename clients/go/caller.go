@@ -276,20 +276,19 @@ func (c *caller) isSerial(table string) bool {
 
 // unsafe returns why a write that may have been applied must not be retried, or the empty string if a retry is safe.
 func (c *caller) unsafe(q *request) string {
-	_, isKindKnown := c.wins.Load(q.table)
 	switch {
 	case c.isSerial(q.table): // A retry is safe in a serial table, which never applies a write twice.
-	case c.latestWins(q.table):
-		return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value"
-	case (q.overwrites || !isKindKnown && !q.operation) && c.hasNodeBefore(safeRetriesSince):
-		return "it was not retried, because it was sent without a read, and nodes before 0.16.0 could let a retry overwrite a newer value"
+	case (q.overwrites || !q.operation && !c.keepsSiblings(q.table)) && c.hasNodeBefore(safeRetriesSince):
+		return "it was not retried, because nodes before 0.16.0 could let a retry overwrite a newer value"
 	}
 	return ""
 }
 
-func (c *caller) latestWins(table string) bool {
+// keepsSiblings reports whether a read has shown that the table is not a last_write_wins table. Only then does a causal context protect
+// later writes.
+func (c *caller) keepsSiblings(table string) bool {
 	wins, _ := c.wins.Load(table)
-	return wins == true
+	return wins == false
 }
 
 // mayNotRead reports whether the table has recently denied the read that precedes a write.

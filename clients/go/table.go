@@ -137,7 +137,7 @@ func (t *Table[T]) find(l *limit, q *request) (found, error) {
 }
 
 // ready reads the key to find out whether the table is a last_write_wins table, unless the client knows that already. In such a table, a
-// write that may have been applied must not be retried.
+// write that may have been applied must not be retried at nodes before 0.16.0.
 func (t *Table[T]) ready(l *limit, key string) error {
 	if _, known := t.caller.wins.Load(t.name); known {
 		return nil

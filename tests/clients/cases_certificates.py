@@ -92,12 +92,12 @@ def revoke_open_connections(node: Node, applied: list[Arrival]) -> None:
 def revoked_connection_is_replaced(t: Trial) -> None:
     """A connection keeps the certificate with which it was opened, so a call must try a new connection, which may present a renewed one."""
     node = t.nodes[0]
-    node.does(get=[answer(after=0.1, latest_wins=True)])
+    node.does(hello=[answer(api_version=11)], get=[answer(after=0.1, latest_wins=True)])
     t.ask("many", calls=[{"do": "get", "key": key} for key in "abcdef"])
     for _ in range(2):
         applied: list[Arrival] = []
         revoke_open_connections(node, applied)
-        # In a last_write_wins table, a write is repeated only if it has certainly not been applied.
+        # In a last_write_wins table of a node before 0.16.0, a write is repeated only if it has certainly not been applied.
         replies = t.ask("many", calls=[{"do": "save", "key": key, "value": "new"} for key in "abcdef"])
         expect(all("ok" in one for one in replies), f"calls failed although new connections are accepted: {replies}")
         expect(len(applied) == 6, f"6 writes were applied {len(applied)} times")

@@ -255,8 +255,8 @@ def idle_connections_were_closed(t: Trial) -> None:
 @case()
 def idle_connection_is_checked_before_a_write(t: Trial) -> None:
     """The library must check an idle connection before a write, because in a last_write_wins table a write that is lost with its connection
-    cannot be retried."""
-    t.nodes[0].does(get=[answer(latest_wins=True)])
+    cannot be retried at a node before 0.16.0."""
+    t.nodes[0].does(hello=[answer(api_version=11)], get=[answer(latest_wins=True)])
     t.ask("get", key="a", timeout_ms=8000)
     t.nodes[0].close_connections()  # This simulates a restart of the node.
     time.sleep(2.5)  # Some libraries check only connections that have been idle for one attempt's timeout, here 2 s.

@@ -54,11 +54,29 @@ def write_with_unknown_outcome(t: Trial) -> None:
 
 
 @case(nodes=2)
+def lost_write_is_retried_under_last_write_wins(t: Trial) -> None:
+    """Nodes from 0.16.0 on never let a marked retry replace a newer value, so a last_write_wins table is no exception to retries."""
+    for node in t.nodes:
+        node.does(get=[answer(latest_wins=True)])
+    t.ask("get", key="a")
+    for command, call, fields in (("save", "put", {"key": "a", "value": "new"}), ("put", "put", {"key": "b", "value": "new"}),
+                                  ("remove", "remove", {"key": "c"}), ("put_many", "multi_put", {"items": [["d", "new"]]})):
+        before, steps = len(t.calls(call)), in_turn(cut, answer())
+        for node in t.nodes:
+            node.does(**{call: [steps]})
+        t.ask(command, **fields)
+        first, second = (one.request["options"] for one in t.calls(call)[before:])
+        expect(first["request_id"] == second["request_id"], f"the retry of {command} has another request ID")
+        expect(second.get("repeated") and not first.get("repeated"), f"the retry of {command} is not the only marked attempt")
+
+
+@case(nodes=2)
 def latest_write_wins(t: Trial) -> None:
-    """In a last_write_wins table, a retry could replace a newer value. Only a write that was certainly not applied is retried."""
+    """In a last_write_wins table, nodes before 0.16.0 could let a retry replace a newer value. Only a write that was certainly not applied
+    is retried there."""
     puts = in_turn(cut, error("UNAVAILABLE"), answer())
     for node in t.nodes:
-        node.does(get=[answer(latest_wins=True)], remove=[cut], put=[puts])
+        node.does(hello=[answer(api_version=11)], get=[answer(latest_wins=True)], remove=[cut], put=[puts])
     t.ask("put", key="a", value="new", fails="outcome_unknown")
     expect(len(t.calls("put")) == 1, "a put whose answer was lost was sent again")
     t.ask("put", key="a", value="new")
@@ -81,7 +99,7 @@ def latest_write_wins_in_a_batch(t: Trial) -> None:
             if item["key"] == b"late" else item for item in arrival.node.standard(arrival)["items"]]) + b"\0")
     items = [["fine", "1"], ["late", "2"]]
     for node in t.nodes:
-        node.does(get=[answer(latest_wins=True)], multi_put=[cut, late])
+        node.does(hello=[answer(api_version=11)], get=[answer(latest_wins=True)], multi_put=[cut, late])
     t.ask("put_many", items=items, fails="outcome_unknown")
     expect(len(t.calls("multi_put")) == 1, "a batch whose answer was lost was sent again")
     for node in t.nodes:

@@ -50,7 +50,7 @@ bool Backoff::wait(std::int64_t not_before_ms) {
 
 bool Retries::may_resend() const {
     if (resend == Resend::never || resend == Resend::always) return resend == Resend::always;
-    if (nodes_check_retries && (resend == Resend::if_serial || kind == TableKind::unknown)) return true;
+    if (nodes_check_retries) return true;
     return kind == TableKind::serial || (resend == Resend::unless_latest_wins && kind == TableKind::keeps_siblings);
 }
 

@@ -45,8 +45,8 @@ struct Retries {
     /// Looks up `kind` when it is needed but not set. Returns nothing if the lookup should be repeated.
     std::function<std::optional<TableKind>()> look_up = {};
     std::optional<Fault> doubt = {};  ///< The first failure after which a write may have been applied.
-    /// The nodes never let a marked retry replace a newer write, so an overwrite and a write to a table of unknown kind
-    /// may be resent too.
+    /// The nodes never let a marked retry replace a newer write, so any write but a CRDT operation may be resent in
+    /// every kind of table.
     bool nodes_check_retries = false;
 };
 

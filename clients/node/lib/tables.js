@@ -75,9 +75,9 @@ class Tables {
    */
   unsafe(table, overwrites, hasOlderNode) {
     if (this.serial.has(table)) return undefined // A retry is safe in a serial table, which never applies a write twice.
-    if (this.latestWins.get(table)) return 'it was not retried, because in a last_write_wins table a retry could overwrite a newer value'
-    if (!hasOlderNode || (!overwrites && this.latestWins.has(table))) return undefined
-    return 'it was not retried, because it was sent without a read, and nodes before 0.16.0 could let a retry overwrite a newer value'
+    // A causal context protects later writes only in a table that is known to keep siblings.
+    if (!hasOlderNode || (!overwrites && this.latestWins.get(table) === false)) return undefined
+    return 'it was not retried, because nodes before 0.16.0 could let a retry overwrite a newer value'
   }
 }
 

@@ -374,9 +374,8 @@ class Core(Nodes):
         """Returns the circumstance that forbids retrying a write which may have been applied, or an empty string if there is none."""
         if table in self.serial:  # A serial table never applies a write twice.
             return ""
-        if kind == WRITE and self.latest_wins.get(table):
-            return "in a last_write_wins table"
-        relies_on_id = kind == OVERWRITE or kind == WRITE and table not in self.latest_wins
+        # A causal context protects later writes only in a table that is known to keep siblings.
+        relies_on_id = kind == OVERWRITE or kind == WRITE and self.latest_wins.get(table, True)
         if relies_on_id and self.has_node_before(REPEATED_SINCE, self.ring.nodes or self.ring.seeds):
             return "at nodes before 0.16.0"
         return ""

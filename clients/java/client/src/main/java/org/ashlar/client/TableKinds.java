@@ -79,10 +79,9 @@ final class TableKinds {
     String retryHazard(Request write, Ring ring) {
         if (isSerial(write.table)) {
             return null; // A serial table never applies a write twice.
-        } else if (isLastWriteWins(write.table)) {
-            return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value";
         }
-        boolean reliesOnNodes = write.overwrites || !write.isCrdtOperation && !hasBeenRead(write.table);
+        // A causal context protects later writes only in a table that is known to keep siblings.
+        boolean reliesOnNodes = write.overwrites || !write.isCrdtOperation && lastWriteWins.getOrDefault(write.table, true);
         return reliesOnNodes && ring.anyNode(node -> node.ignoresRetryMarks)
                 ? "it was not retried, because at a node before 0.16.0 a retry could overwrite a newer value" : null;
     }
