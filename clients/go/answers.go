@@ -67,6 +67,7 @@ type failure struct {
 	detail  string
 	afterMs int
 	landed  bool
+	epoch   int64 // the epoch of the node's cluster metadata, or 0
 	timing  *Timing
 }
 
@@ -243,7 +244,7 @@ func (r *reader) item(at *itemLayout) (f found) {
 			bad.afterMs = r.i32()
 		case at.achieved:
 			r.achieved(&f)
-			bad.timing = f.timing
+			bad.epoch, bad.timing = f.epoch, f.timing
 		case at.degraded:
 			f.degraded, f.hasDegraded = r.flag(), true
 		case at.landed:

@@ -31,6 +31,7 @@ type setback struct {
 	wait      time.Duration // the pause before the next attempt
 	throttled bool          // whether the node is healthy but overloaded, and has said when to retry
 	givesUp   bool          // whether the node's response ends a preliminary read
+	isBehind  bool          // whether the node may not know the table yet, so that another node should be asked
 }
 
 // send sends a request, retrying and failing over until it succeeds, fails permanently or reaches its deadline. unsure means that an
@@ -115,7 +116,7 @@ func (s *sending) ask(out *found) (*node, *setback) {
 		} else if fault == nil {
 			noteTiming(s.l.ctx, out.timing)
 		}
-		bad := s.setback(refusal, fault)
+		bad := s.setback(n, refusal, fault)
 		if s.options.OnCall != nil && (fault == nil || !fault.final) {
 			event := Event{Call: s.q.call, Table: s.q.table, Node: n.address, Try: len(s.tries) + 1, Duration: time.Since(s.began), Bytes: sent}
 			if bad != nil {
@@ -135,7 +136,7 @@ func (s *sending) isBound() bool { return s.q.operation && s.unsure }
 func (s *sending) settles() bool { return s.q.write && s.q.routed && s.isSerial(s.q.table) }
 
 // setback classifies the result of an attempt, and returns nil for a success. It also records whether the attempt may have been applied.
-func (s *sending) setback(refusal *failure, fault *lost) *setback {
+func (s *sending) setback(n *node, refusal *failure, fault *lost) *setback {
 	if refusal == nil && fault == nil {
 		return nil
 	}
@@ -154,8 +155,20 @@ func (s *sending) setback(refusal *failure, fault *lost) *setback {
 		if bad.code == CodeNotFound && s.isNew(s.q.table) {
 			bad.code, bad.reason = CodeUnavailable, ""
 		}
+		bad.isBehind = bad.code == CodeNotFound && s.isBehind(n, refusal.epoch)
 	}
 	return bad
+}
+
+// isBehind reports whether to pass over a node because its epoch is older than the client's ring. Each node is passed over only once, so
+// that a missing table still fails promptly.
+func (s *sending) isBehind(n *node, epoch int64) bool {
+	for _, one := range s.tries {
+		if one.Node == n.address {
+			return false
+		}
+	}
+	return 0 < epoch && epoch < s.ring.Load().epoch
 }
 
 func (s *sending) succeeded(n *node) {
@@ -191,7 +204,7 @@ func (s *sending) reasonToStop(bad *setback) string {
 		return "the call timed out"
 	case s.isClosed():
 		return "the store was closed"
-	case bad.code != 0 && !bad.code.passing():
+	case bad.code != 0 && !bad.code.passing() && !bad.isBehind:
 		return "the node rejected the request"
 	case bad.givesUp:
 		return "the read before the write failed"
@@ -256,7 +269,7 @@ func (s *sending) await(bad *setback) string {
 	// Passing over a node that cannot be reached adds no load, so it is free until all nodes have been tried. Rate-limited retries are free
 	// too, or one throttled table would exhaust the retry budget.
 	unreached := bad.lost != nil && !bad.lost.sent && !bad.lost.busy && bad.lost.refusal == nil
-	if !bad.throttled && !(unreached && len(s.asked) > 0) {
+	if !bad.throttled && !bad.isBehind && !(unreached && len(s.asked) > 0) {
 		if s.budget.Load() < retryCost {
 			return "retries are suspended because too many calls are failing"
 		}

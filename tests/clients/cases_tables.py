@@ -6,7 +6,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from scripted_node import Node, answer, cut, error, hang, value
+from contract import CONSTANTS
+from scripted_node import Node, answer, cut, error, hang, in_turn, value
 from trial import TIMEOUT_MS, Trial, case, dead_address, expect
 
 BOTH = [value("new", written_us=1_700_000_000_000_002), value("old", written_us=1_700_000_000_000_001)]
@@ -89,6 +90,37 @@ def create_table_uses_the_admin_port(t: Trial) -> None:
     admin.close()
     t.ask("create_table", **names, timeout_ms=600, fails="unavailable")
     kept.close()
+
+
+@case(nodes=2)
+def node_that_is_behind_is_passed_over(t: Trial) -> None:
+    """A node with an older epoch than the client has seen may not know a new table yet, so its NOT_FOUND is not final."""
+    behind = error("NOT_FOUND", epoch=8)
+    for node in t.nodes:
+        node.epoch = 9
+    for command, call, fields in (("get", "get", {"key": "a"}), ("put", "get", {"key": "a", "value": "new"}),
+                                  ("put", "put", {"key": "a", "value": "new"}), ("put_many", "multi_put", {"items": [["a", "new"]]})):
+        before, steps = len(t.calls(call)), in_turn(behind, answer())
+        for node in t.nodes:
+            node.does(**{call: [steps]})
+        t.ask(command, **fields)
+        asked = [one.node.address for one in t.calls(call)[before:]]
+        expect(len(asked) == len(set(asked)) == 2, f"the {call} of a {command} went to {asked}")
+
+
+@case(nodes=2)
+def missing_table_is_rejected_promptly(t: Trial) -> None:
+    """NOT_FOUND is final unless the node is behind. If all nodes seem to be, as after the cluster was created anew, one round is enough."""
+    current, behind = error("NOT_FOUND", "no table", epoch=9), error("NOT_FOUND", "no table", epoch=8)
+    for node in t.nodes:
+        node.epoch = 9
+    for step, tries in (current, 1), (error("NOT_FOUND", "no table", epoch=0), 1), (in_turn(behind, current), 2), (behind, 3):
+        before = len(t.calls("get"))
+        for node in t.nodes:
+            node.does(get=[step])
+        failure = t.ask("get", key="a", fails="rejected")
+        expect(failure["code"] == CONSTANTS["ERROR_NOT_FOUND"] and "no table" in failure["detail"], f"the error is {failure}")
+        expect(len(t.calls("get")) - before == tries, f"{len(t.calls('get')) - before} tries instead of {tries}")
 
 
 @case()

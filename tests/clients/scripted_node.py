@@ -258,10 +258,10 @@ def echo(arrival: Arrival) -> None:
 
 
 def error(code: str, detail: str = "scripted", safe: bool = True, after_ms: int | None = None, landed: bool | None = None,
-          reason: str | None = None) -> Step:
+          reason: str | None = None, epoch: int | None = None) -> Step:
     """Sends an error. Without a `reason`, it is that of a node before API version 12."""
     failure = {"error_code": contract.CONSTANTS["ERROR_" + code], "detail": detail, "retry_safe": safe, "retry_after_ms": after_ms,
-               "may_have_landed": not safe if landed is None else landed, "reason": reason}
+               "may_have_landed": not safe if landed is None else landed, "reason": reason, "achieved": None if epoch is None else {"epoch": epoch}}
 
     def step(arrival: Arrival) -> None:
         arrival.send(b"\x0c\0\1" + contract.write("StoreError", failure) + b"\0")

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <utility>
 
 namespace ashlar::client {
@@ -20,7 +21,18 @@ std::string message_of(const Fault& fault) {
     return (fault.node.host.empty() ? "" : fault.node.text() + ": ") + fault.what();
 }
 
+/// Whether the node may only have failed to find the table because its cluster metadata is older than `epoch`.
+bool is_behind(const thrift::StoreError& refusal, std::int64_t epoch) {
+    return refusal.error_code == api.ERROR_NOT_FOUND && 0 < refusal.achieved.epoch && refusal.achieved.epoch < epoch;
+}
+
 }  // namespace
+
+void Pool::note_epoch(std::int64_t reported) {
+    std::int64_t known = epoch;
+    while (known < reported && !epoch.compare_exchange_weak(known, reported)) {
+    }
+}
 
 Pool::State& Pool::state() {
     State* old = state_.load();
@@ -118,10 +130,18 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
         thrift::AshlarClient client(wire);
         return attempt(client);
     };
+    // A node that is behind is passed over only once, so that a missing table still fails promptly.
+    std::set<std::string> behind;
+    const auto after_fault = [&](const Fault& fault) {
+        if (!is_behind(fault.refusal, pool.epoch) || !behind.insert(fault.node.text()).second)
+            return go_on(fault, retries);
+        channel_.move_on();
+        return true;
+    };
     try {
         channel_.timeout = {share_ms, backoff.deadline};
         const Repeat repeat = !is_read ? Repeat::never : is_optional() ? Repeat::if_unanswered : Repeat::elsewhere;
-        channel_.ask(repeat, once, [&](const Fault& fault) { return go_on(fault, retries); });
+        channel_.ask(repeat, once, after_fault);
     } catch (const Fault& fault) {
         // Later calls should start at another node only if this one did not answer. An error reply is no reason to
         // switch, because every node might reject this request.

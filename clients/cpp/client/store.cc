@@ -39,6 +39,7 @@ Store::Store(const std::string& nodes, const StoreOptions& options) : pool_(std:
         pool.frame_bytes_max = hello.frame_bytes_max;
         if (hello.api_version < Pool::checks_retries_since) pool.has_met_older_node = true;
         pool.batch_max = hello.batch_max;
+        pool.note_epoch(hello.epoch);
         return hello.epoch != 0;
     };
 }

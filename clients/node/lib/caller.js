@@ -208,6 +208,7 @@ class Caller {
       let sent = 0
       let wait = 0
       let throttled = false // whether the node is healthy but overloaded, and has said when to retry
+      let isBehind = false // whether the node may not know the table yet, because its cluster metadata is older than the client's ring
       let unreached = false // whether the request was not sent, because the node could not be reached
       bad = undefined
       try {
@@ -320,13 +321,15 @@ class Caller {
       if (bad) {
         code = bad.code
         if (code === CODES.NOT_FOUND && (this.tables.made.get(request.table) ?? 0) > performance.now()) code = CODES.UNAVAILABLE
+        // Each node is passed over only once, so that a missing table still fails promptly.
+        isBehind = code === CODES.NOT_FOUND && !!bad.epoch && bad.epoch < this.ring.epoch && tries.every(one => one.node !== node.address)
         tries.push({ node: node.address, why: bad.why })
         unsure ||= write && sent > 0 && bad.landed
         if (this.options.onCall) this.#reportAttempt(request, node, tries.length, began, code, sent)
         if (ELSEWHERE.has(code)) this.#rest(node, bad.why)
         else if (sent > 0 && limit.givesUpAt(bad.code)) throw fail('')
         else if (LATER.has(code)) wait = Math.max(bad.afterMs, 1)
-        else {
+        else if (!isBehind) {
           // A client that may not read skips the read before its writes. This write was denied too, so stop skipping: the client may later
           // be granted read and write permission together.
           if (request.overwrites && code === CODES.NOT_AUTHORIZED) this.tables.unread.delete(request.table)
@@ -367,6 +370,7 @@ class Caller {
       if (!unsure && settles()) id = newId()
       if (throttled) continue // Rate-limited retries are not charged to the retry budget, or one throttled table would exhaust it.
       if (unreached && !everybody) continue // Passing over such a node adds no load, so it is free until all nodes have been tried.
+      if (isBehind) continue // This is free too, or one node that is behind would exhaust the budget.
       if (this.#budget < 1) throw fail('retries are suspended because too many calls are failing')
       this.#budget -= 1
     }

@@ -243,6 +243,7 @@ function read(data) {
  * @property {string} why
  * @property {boolean} landed whether the write may have been applied
  * @property {number} afterMs the pause before a retry that the node has asked for, or 0
+ * @property {bigint} [epoch] the epoch of the node's cluster metadata, if the node has reported it
  */
 
 /** @param {string | undefined} detail @returns {Refusal} */
@@ -260,7 +261,8 @@ function refusalOf({ bad, refused }) {
   const why = String(bad[api.StoreError.detail])
   const landed = bad[api.StoreError.may_have_landed] ?? false
   const reason = bad[api.StoreError.reason]?.toString() || reasonOfOlderNode(code, why, landed)
-  return { code, reason, why, landed, afterMs: bad[api.StoreError.retry_after_ms] ?? 0 }
+  const epoch = bad[api.StoreError.achieved]?.[api.Achieved.epoch]
+  return { code, reason, why, landed, afterMs: bad[api.StoreError.retry_after_ms] ?? 0, epoch }
 }
 
 module.exports = { Damaged, Reader, Writer, read, refusalOf }

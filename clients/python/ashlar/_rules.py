@@ -309,6 +309,8 @@ class Core(Nodes):
                 if now >= self.again or achieved and achieved.get(api.ACHIEVED_EPOCH, 0) > self.ring.epoch > 0:
                     yield from self.renew(node, end, request.kind)
                 return good
+            # A node that is behind may not know a new table yet. It is passed over only once, so that a missing table still fails promptly.
+            is_behind = code == NOT_FOUND and self.is_behind(bad) and all(node != one for one, _ in tries)
             tries.append((node, sentence))
             if request.tried is not None:
                 request.tried.add(node)
@@ -330,8 +332,8 @@ class Core(Nodes):
                 wait = min(wait, left - TAIL)  # Leave time for one more attempt.
             wait = max(retry_after, wait)
             # Passing over a node that cannot be reached adds no load, so it is free until all nodes have been tried.
-            is_free = limited or unreached and turn % len(walk) > 0
-            why = self.reason_to_stop(code, left - wait, request, key) or ("" if is_free else self.spend_retry())
+            is_free = limited or is_behind or unreached and turn % len(walk) > 0
+            why = self.reason_to_stop(UNAVAILABLE if is_behind else code, left - wait, request, key) or ("" if is_free else self.spend_retry())
             if why:
                 # The client may neither read nor write this table. Forget the denied read, so that writes read the causal context again
                 # once the permissions have been granted.
@@ -355,6 +357,11 @@ class Core(Nodes):
                                    request.sent, request.received))
         except Exception:
             self.hook_failed("on_call")
+
+    def is_behind(self, bad: Optional[Fields]) -> bool:
+        """Whether an error comes from a node whose cluster metadata is older than the client's ring."""
+        achieved = bad and bad.get(api.STORE_ERROR_ACHIEVED) or {}
+        return bool(0 < achieved.get(api.ACHIEVED_EPOCH, 0) < self.ring.epoch)
 
     def reason_to_stop(self, code: int, left: float, request: Try, key: Optional[bytes]) -> str:
         """Returns the reason not to retry, or an empty string if the request may be retried."""

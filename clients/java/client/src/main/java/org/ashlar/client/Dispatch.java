@@ -216,14 +216,16 @@ final class Dispatch {
             deadline.operation().recordTiming(failure.error.timing());
         }
         failures = failures == null ? new LinkedHashMap<>() : failures;
-        failures.merge(node.name + ": " + failure.getMessage(), 1, Integer::sum);
+        int count = failures.merge(node.name + ": " + failure.getMessage(), 1, Integer::sum);
+        // A node that is behind is passed over only once, so that a missing table still fails promptly.
+        boolean isBehind = count == 1 && failure.error != null && failure.error.isBehind(client.router.ring());
         blame(node, failure);
-        String reason = reasonToStop(failure);
+        String reason = reasonToStop(failure, isBehind);
         if (reason == null) {
             long wait = planNextAttempt(node, failure);
             // Passing over a node that cannot be reached adds no load, so it is free until all nodes have been tried. Throttled retries are
             // free too, or one table at its rate limit would exhaust the budget.
-            reason = pause(wait, failure.isThrottled() || failure.isUnreached() && !tried.isEmpty());
+            reason = pause(wait, failure.isThrottled() || isBehind || failure.isUnreached() && !tried.isEmpty());
         }
         if (reason != null) {
             throw finalFailure(reason, failure.code(), failure.error == null ? "" : failure.error.reason());
@@ -253,10 +255,10 @@ final class Dispatch {
         }
     }
 
-    private String reasonToStop(AttemptFailure failure) {
+    private String reasonToStop(AttemptFailure failure, boolean isBehind) {
         if (client.background.isAborted()) {
             return client.background.abortReason();
-        } else if (failure.code() != ErrorCode.NONE && !failure.code().isTransient()) {
+        } else if (failure.code() != ErrorCode.NONE && !failure.code().isTransient() && !isBehind) {
             return "the node rejected the request";
         } else if (deadline.isOptional() && failure.code().lacksQuorum()) {
             return "too few replicas responded";

@@ -1,7 +1,12 @@
 package org.ashlar.client;
 
-/** An error that a node has returned. {@code retryAfter} is 0 and {@code timing} is null unless the node has reported them. */
-record NodeError(ErrorCode code, String reason, String detail, long retryAfter, boolean mayBeApplied, Timing timing) {
+/** An error that a node has returned. {@code retryAfter} and {@code epoch} are 0 and {@code timing} is null unless it has reported them. */
+record NodeError(ErrorCode code, String reason, String detail, long retryAfter, boolean mayBeApplied, long epoch, Timing timing) {
+    /** Whether the node may only have failed to find the table because its cluster metadata is older than this ring. */
+    boolean isBehind(Ring ring) {
+        return code == ErrorCode.NOT_FOUND && 0 < epoch && epoch < ring.epoch();
+    }
+
     /** Derives the reason for an error from a node before 0.16.0, which sends none. No other method may look at a message. */
     static String reasonOfOlderNode(ErrorCode code, String detail, boolean mayBeApplied) {
         if (code != ErrorCode.INVALID_REQUEST) {

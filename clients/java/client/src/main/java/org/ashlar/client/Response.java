@@ -24,7 +24,7 @@ final class Response {
             Api.STORE_ERROR_RETRY_AFTER_MS, Api.STORE_ERROR_MAY_HAVE_LANDED, Api.STORE_ERROR_ACHIEVED,
             Api.STORE_ERROR_REASON, 0);
     static final NodeError PARTIAL_READ = new NodeError(ErrorCode.UNAVAILABLE, "",
-            "no replica of the key is reachable, and only a replica can return a CRDT or report that a key does not exist", 0, false, null);
+            "no replica of the key is reachable, and only a replica can return a CRDT or report that a key does not exist", 0, false, 0, null);
 
     byte[] key = EMPTY;
     List<Version> versions = List.of();
@@ -221,7 +221,7 @@ final class Response {
         }
         if (hasFailed) {
             reason = reason.isEmpty() ? NodeError.reasonOfOlderNode(code, detail, mayBeApplied) : reason;
-            item.error = new NodeError(code, reason, detail, retryAfter, mayBeApplied, item.timing);
+            item.error = new NodeError(code, reason, detail, retryAfter, mayBeApplied, item.epoch, item.timing);
         } else if (layout == GET_ITEM && item.isPartial()) {
             item.error = PARTIAL_READ;
         }

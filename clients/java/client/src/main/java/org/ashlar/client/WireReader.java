@@ -57,7 +57,7 @@ final class WireReader {
                 reply = new Reply<>(null, Response.readError(this));
             } else if (kind == EXCEPTION && id == 1 && type == STRING) {
                 String detail = "the node runs an older release that does not support this call: " + text();
-                reply = new Reply<>(null, new NodeError(ErrorCode.UNSUPPORTED, "", detail, 0, false, null));
+                reply = new Reply<>(null, new NodeError(ErrorCode.UNSUPPORTED, "", detail, 0, false, 0, null));
             } else {
                 skip();
             }
