@@ -48,8 +48,15 @@ TEST_F(Availability, AReadThatAnOverloadedReplicaCouldServeDoesNotFailAsUnavaila
     start();
     cluster->at(1).engine->needs_disk = true;
     cluster->at(1).engine->fail_reads = fail(Code::overloaded, "no memory for the entry");
+    cluster->hold_back("read_request");
+    port::Request strict = get();
+    strict.strict = true;
+    strict.consistency = one;
+    const port::Ticket ticket = cluster->at(1).send(strict);
+    cluster->run(milliseconds(200));
     cluster->isolate(1);
-    const Answer read = cluster->strict_get(1, "key", one);
+    cluster->run(milliseconds(20));
+    const Answer read = cluster->at(1).take(ticket).value();
     ASSERT_FALSE(read.ok());
     EXPECT_EQ(read.failure->error.code, Code::overloaded) << read.value();
 }
@@ -62,6 +69,8 @@ TEST_F(Availability, AWriteThatNeedsAHungReplicaDoesNotHoldUpOtherWritesOfItsKey
         demanding.consistency = all;
         demanding.strict = true;
         const port::Ticket first = cluster->at(1).send(demanding);
+        // The second write arrives before or after the replica has been found silent.
+        if (call == port::Call::put_if) cluster->run(milliseconds(700));
         const port::Ticket second = cluster->at(1).send(overwriting("new"));
         cluster->run(milliseconds(900));
         EXPECT_FALSE(cluster->at(1).take(first));

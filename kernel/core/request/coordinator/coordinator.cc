@@ -199,7 +199,7 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
                                         : refuse(turn, id, no_module_for("serial tables"));
         if (forwarder_.forward(turn, op, *table)) return;
     }
-    if (ops_.wait_for_key(op)) return;
+    if (ops_.wait_for_key(op)) return supervisor_.unblock_key(turn, op);
     if (op.is_context_doubted) return reads_.begin(turn, op);
     if (op.writes() && op.request.given() && plans_.answer_from_memory(turn, op)) return;
     op.reads_first() ? reads_.begin(turn, op) : plans_.begin(turn, op);

@@ -102,26 +102,27 @@ void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRe
     if (op.stage() == Stage::reading) {
         const base::SlotId id = op.id;
         parts_.reads.pass_by(turn, op, ask);
-        return yield_key(turn, id, node);
+        if (const Operation* left = ops_.find(id); left != nullptr && left->holds_lock) unblock_key(turn, *left);
+        return;
     }
     ask.is_covered = true;
     op.is_writing() ? parts_.writes.pass_by(turn, op, ask.target) : parts_.forwarder.pass_by(turn, op);
 }
 
-/// Sends a write to the back of its key's queue if its read is stuck on a node that seems to be gone. The other writes
-/// may not need that node.
-void Supervisor::yield_key(const port::Turn& turn, base::SlotId was, NodeId silent) {
-    const Operation* stuck = ops_.find(was);
-    if (stuck == nullptr || stuck->stage() != Stage::reading || !ops_.blocks_other_writes(*stuck)) return;
-    if (!stuck->awaits_only_silent() || !stuck->candidates.empty() ||
-        !seems_gone(context_.members, silent, turn.now.steady))
-        return;
+void Supervisor::unblock_key(const port::Turn& turn, const Operation& of_key) {
+    const Operation* stuck = ops_.blocker_of(of_key);
+    if (stuck == nullptr || stuck->stage() != Stage::reading || !stuck->candidates.empty()) return;
+    const auto may_respond = [&](const ReplicaRequest& ask) {
+        return ask.is_waiting() && !(ask.is_silent() && seems_gone(context_.members, ask.target.node, turn.now.steady));
+    };
+    if (!stuck->awaits_replicas() || std::ranges::any_of(stuck->asks, may_respond)) return;
     // The read begins again under a new ID, because the other writes will outdate the responses so far.
-    Operation& op = ops_.at(ops_.rename(was));
+    Operation& op = ops_.at(ops_.rename(stuck->id));
     op.asks.clear();
     op.epoch_wait.until = op.returned_wait.until = port::never;
     ops_.release_key(op);
-    kit::invariant(ops_.wait_for_key(op), "the next write has taken the key's lock");
+    const bool is_queued = ops_.wait_for_key(op);
+    kit::invariant(is_queued, "the next write has taken the key's lock");
     ops_.park(op.id);
 }
 

@@ -31,13 +31,15 @@ public:
     /// Restarts each read and write whose partition has new replicas or has entered another stage of rebalancing. The
     /// responses so far are discarded, because they belong to a quorum of the previous replica set.
     void ring_changed(const port::Turn& turn);
+    /// Sends the write that holds the lock on this key to the back of the queue, if its read is stuck on nodes that
+    /// seem to be gone. The other writes may not need those nodes.
+    void unblock_key(const port::Turn& turn, const Operation& of_key);
     /// Reports the replicas that an ending operation still waits for to the latency tracker and the failure detector.
     void report_unanswered(const port::Turn& turn, const Operation& op);
 
 private:
     void speculate(const port::Turn& turn, Operation& op);
     void pass_by_silent(const port::Turn& turn, Operation& op, ReplicaRequest& ask);
-    void yield_key(const port::Turn& turn, base::SlotId was, NodeId silent);
     void repeat_stage(const port::Turn& turn, base::SlotId was);
 
     const CoordinatorContext& context_;

@@ -20,9 +20,10 @@ public:
     bool busy(TableId table, View key) const {
         return !locks_.empty() && locks_.find(Place(table, key)) != locks_.end();
     }
-    bool has_waiters(TableId table, View key) const {
+    /// Returns the holder of the key's lock if other writes wait for it, and otherwise a default ID.
+    base::SlotId blocker(TableId table, View key) const {
         const auto at = locks_.find(Place(table, key));
-        return at != locks_.end() && !at->second.waiting.empty();
+        return at == locks_.end() || at->second.waiting.empty() ? base::SlotId{} : at->second.holder;
     }
     /// The key must not be busy.
     void hold(TableId table, View key, base::SlotId who) { locks_[Key{table, Bytes(key)}].holder = who; }

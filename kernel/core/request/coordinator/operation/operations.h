@@ -81,9 +81,8 @@ public:
 
     /// Queues a write and returns true if another write holds the lock on its key.
     bool wait_for_key(Operation& op);
-    bool blocks_other_writes(const Operation& op) const {
-        return op.holds_lock && key_locks_.has_waiters(op.table, op.key);
-    }
+    /// Returns the write for whose lock other writes of this key are waiting, or nullptr.
+    Operation* blocker_of(const Operation& op) { return find(key_locks_.blocker(op.table, op.key)); }
     /// Passes the key's lock to the next write, or takes this write out of the queue for it.
     void release_key(Operation& op);
     void make_ready(base::SlotId id) { ready_.push_back(id); }
