@@ -94,6 +94,10 @@ TEST(NodeEpochs, ARequestGoesOnWithoutAReplicaThatStaysInAnotherEpoch) {
         EXPECT_EQ(written.item.achieved.owners, 2u);
         EXPECT_EQ(cluster.get(node, "key", all).value(), std::to_string(node));
     }
+    port::Request unheard = TestNode::put_request("key", "value");
+    unheard.table = "extra";
+    cluster.run(seconds(6));
+    EXPECT_EQ(cluster.call(2, unheard).failure.value().error.code, Code::unavailable) << "and not `not_found`";
     EXPECT_EQ(cluster.at(2).node->ring().epoch.value, 1u);
 }
 

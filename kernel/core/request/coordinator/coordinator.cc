@@ -12,8 +12,6 @@ namespace {
 
 /// After a start, requests wait at most this long for the first gossip.
 constexpr Duration early_most = seconds(1);
-/// For this much longer, a request for an unknown table may just mean that this node has yet to fetch newer metadata.
-constexpr Duration catching_up_most = seconds(5);
 
 bool knows_of_later_epoch(const member::Members& members, const Ring& ring) {
     return std::ranges::any_of(ring.members, [&members](const Member& one) {
@@ -82,10 +80,8 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
                                ops_.slow().answered_at_once(turn, request, true));
     tables::ServedTable* const table = context_.catalogue.find(request.table);
     if (auto why = admit_request(context_, turn, request, table)) {
-        if (why->error.code == Code::not_found && turn.now.steady < early_until_ + catching_up_most &&
-            knows_of_later_epoch(context_.members, *context_.catalogue.ring()))
-            why = fail(Code::unavailable,
-                       "this node has just started and has not received the latest table definitions yet");
+        if (why->error.code == Code::not_found && knows_of_later_epoch(context_.members, *context_.catalogue.ring()))
+            why = fail(Code::unavailable, "this node has not received the latest table definitions yet");
         return replies_.refuse(turn, request.ticket, *why);
     }
     if (!context_.guard.lets(request, table->position))

@@ -55,6 +55,7 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, Operation& op, con
     if (op.quorum.enough()) return join_parts(turn, op);
     if (ops_.await_others(turn, op) || !op.quorum.impossible(candidate_datacentres(op, *table))) return;
     if (count_returned(context_, op)) return advance_segment(turn, op, last);
+    if (ops_.pauses_after_all(turn, op)) return;
     lifecycle_.refuse(turn, op.id,
                       last.detail.empty() ? too_few(op, "have complete data for the scanned range") : last);
 }
@@ -235,7 +236,7 @@ void ScanCoordinator::hear(const port::Turn& turn, NodeId from, const wire::Scan
     Operation* op = ops_.find(id);
     if (op == nullptr || op->stage() != Stage::reading_segment || segment_of(*op).joining) return;
     ops_.note_response_time(turn, *op, from, answer.waited);
-    if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
+    if (ops_.pauses_for(turn, *op, answer.fault)) return;
     RangePart part;
     part.more = answer.more;
     part.lines.reserve(answer.lines.size());
