@@ -123,6 +123,20 @@ TEST_F(Availability, PartOfACounterNeverPassesForTheWhole) {
     EXPECT_EQ(cluster->get(4, "key", all).value(), "3");
 }
 
+TEST_F(Availability, AReplicaThatAwaitsItsHintsReportsNoSum) {
+    start("crdt", increment());
+    cluster->lose({1});
+    ASSERT_EQ(cluster->put(2, "key", increment()).sum, 2);
+    cluster->hold_back("push_hint");
+    cluster->hold_back_comparisons();
+    cluster->at(1).restart();
+    cluster->bring_back(1);
+    const Answer added = cluster->put(1, "key", increment());
+    ASSERT_TRUE(added.ok()) << added.value();
+    EXPECT_FALSE(added.sum) << *added.sum;
+    EXPECT_EQ(cluster->get(1, "key").value(), "3");
+}
+
 TEST_F(Availability, AnEmptyFallbackNodeDoesNotDisplaceASlowReplica) {
     start();
     cluster->lose({3});

@@ -81,8 +81,10 @@ void Replies::send_written(const port::Turn& turn, const Operation& op) {
     reply.item.context = reply_context_;
     // Only a replica can tell that a key did not exist.
     reply.found = op.outcome.found || (op.is_remove() && !op.outcome.knows_key && op.quorum.achieved().owners == 0);
-    // A fallback node, or a replica that is being rebuilt, holds only a part of the counter.
-    if (op.outcome.sum && !op.without_values && op.outcome.knows_key) reply.sum = op.outcome.sum;
+    // A fallback node holds only a part of the counter, and so may a replica that is being rebuilt or has just
+    // returned.
+    if (op.outcome.sum && !op.without_values && op.outcome.knows_key && !context_.catalogue.may_be_stale())
+        reply.sum = op.outcome.sum;
     reply.stored = true;
     op.target->reply(turn, op, reply);
 }
