@@ -191,7 +191,9 @@ void Forwarder::choose(const port::Turn& turn, Operation& op, NodeId node) {
     coordinator_of(op) = node;
     op.outcome.may_be_applied = true;
     op.candidates.clear();
-    op.epoch_wait.until = port::never;  // Another candidate's epoch is no longer a reason to start over.
+    // Another candidate's epoch is no longer a reason to start over.
+    op.epoch_wait.until = port::never;
+    op.epoch_wait.has_passed_by = false;
     for (ReplicaRequest& ask : op.asks)
         if (ask.target.node != node) ask.state = ReplicaRequest::State::no;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
@@ -252,6 +254,7 @@ void Forwarder::pass_by(const port::Turn& turn, Operation& op) {
 void Forwarder::lost(const port::Turn& turn, Operation& op, NodeId node) {
     kit::existing(op.awaited(node), "only an unanswered request can be lost").state = ReplicaRequest::State::no;
     if (try_others(turn, op)) return ops_.park(op.id);
+    if (ops_.pauses_after_all(turn, op)) return;
     lifecycle_.refuse(turn, op.id, fail(Code::unavailable, "the connection to the coordinator of the write was lost"));
 }
 
