@@ -84,6 +84,7 @@ TEST(NodeEpochs, AForwardedWriteWaitsUntilTheNodesAgreeOnTheEpoch) {
 
 TEST(NodeEpochs, ARequestGoesOnWithoutAReplicaThatStaysInAnotherEpoch) {
     TestCluster cluster(5);
+    cluster.run(seconds(7));
     make_table_unheard(cluster, "extra");
     // Node 2 is a replica, and node 5 would forward a write to node 1 first.
     for (const std::uint32_t node : {2u, 5u}) {
@@ -96,7 +97,6 @@ TEST(NodeEpochs, ARequestGoesOnWithoutAReplicaThatStaysInAnotherEpoch) {
     }
     port::Request unheard = TestNode::put_request("key", "value");
     unheard.table = "extra";
-    cluster.run(seconds(6));
     EXPECT_EQ(cluster.call(2, unheard).failure.value().error.code, Code::unavailable) << "and not `not_found`";
     EXPECT_EQ(cluster.at(2).node->ring().epoch.value, 1u);
 }
