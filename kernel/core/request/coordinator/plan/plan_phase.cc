@@ -69,13 +69,16 @@ void PlanPhase::continue_after_read(const port::Turn& turn, Operation& op, const
     plan(turn, op, found.is_own ? &found : nullptr);
 }
 
-WriteFacts PlanPhase::facts_of(const port::Turn& turn, const Operation& op, const tables::ServedTable& table,
-                               const FoundEntry* own) const {
+[[gnu::always_inline]] inline WriteFacts PlanPhase::facts_of(const port::Turn& turn, const Operation& op,
+                                                             const tables::ServedTable& table,
+                                                             const FoundEntry* own) const {
     WriteFacts facts{table.rules, context_.limits, op, own};
-    const Instant oldest_retry{turn.now.steady.us - context_.limits.tombstone_grace.us};
     facts.is_over_quota = context_.catalogue.usage().is_full(*table.table);
-    facts.resolver_lacks_entry = own == nullptr && table.resolver.resolver->needs_held(change_of(op, turn.now.wall));
-    facts.has_stamps_ahead = context_.stamps.knows_stamps_ahead(turn.now.wall);
+    // The other facts only decide whether to look the entry up.
+    if (own != nullptr) return facts;
+    const Instant oldest_retry{turn.now.steady.us - context_.limits.tombstone_grace.us};
+    facts.resolver_lacks_entry = table.resolver.resolver->needs_held(change_of(op, turn.now.wall));
+    facts.has_stamps_ahead = table.rules.is_last_write_wins && context_.stamps.knows_stamps_ahead(turn.now.wall);
     facts.may_have_forgotten = !context_.requests.coordinated.knows_all_since(oldest_retry);
     facts.may_be_crowded = unseen_puts_ >= unseen_puts_most || crowded_.has(op.table, op.key);
     return facts;

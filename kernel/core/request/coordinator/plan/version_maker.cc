@@ -78,7 +78,8 @@ port::Objection VersionMaker::make(const port::Turn& turn, Operation& op, tables
     // The resolver leaves the entry as it is if it recognises a retry that its client has not marked.
     if (op.request.given() && kit::without_records(entry) == kit::without_records(stored.bytes))
         op.retry.seen_by_replica = true;
-    if (auto why = check_growth(turn, op, table, stored, entry)) return why;
+    if (op.value.size() > context_.limits.entry_bytes || context_.catalogue.usage().is_full(*table.table))
+        if (auto why = check_growth(turn, op, table, stored, entry)) return why;
     if (table.rules.numbers_per_key) {
         if (auto opened = resolver.read(entry, turn.now.wall, reading_); !opened) return opened.error();
         dot = newest_of(dot.actor, reading_);
@@ -88,7 +89,7 @@ port::Objection VersionMaker::make(const port::Turn& turn, Operation& op, tables
     context_after(op.seen, dot, has_seen_own, scratch_, op.reply_context);
     op.outcome.made = dot;
     if (stored.reading != nullptr) op.outcome.found = stored.has_value();
-    note_sum(turn, op, table, entry);
+    if (op.is_crdt_operation) note_sum(turn, op, table, entry);
     return {};
 }
 

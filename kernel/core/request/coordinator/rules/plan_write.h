@@ -32,9 +32,11 @@ struct WriteFacts {
     const KeyRequest& write;
     /// The coordinator's own entry for the key, or nullptr if it has not been looked up.
     const FoundEntry* own = nullptr;
-
     bool is_over_quota = false;
-    /// The entry has not been looked up, and the resolver cannot create this write's version without it.
+
+    // The remaining facts are gathered only while `own` is nullptr.
+
+    /// The resolver cannot create this write's version without it.
     bool resolver_lacks_entry = false;
     /// This node may store versions whose timestamps are ahead of its clock.
     bool has_stamps_ahead = false;
