@@ -94,6 +94,13 @@ class Doctor(unittest.TestCase):
         self.assertRegex(found["memory"]["measured"], r"the node is configured to use up to 134[45]\d{3} MiB")
         self.assertEqual((found["memory"]["good"], found["disk space"]["harm"]), (False, "The node refuses writes."))
 
+    def test_the_memory_check_uses_the_nodes_own_share(self):
+        daemon = self.workspace.daemon(node__memory_bytes="256 MiB", limits__buffer_bytes="512 MiB")
+        daemon.write_config()
+        found = self.checks(daemon)["memory"]
+        self.assertFalse(found["good"])
+        self.assertIn("node.memory_bytes is 256 MiB", found["measured"])
+
     def test_a_data_directory_in_memory_is_reported(self):
         with tempfile.TemporaryDirectory(dir="/dev/shm") as memory:
             daemon = self.workspace.daemon(node__data_directory=os.path.join(memory, "later", "data"))

@@ -91,6 +91,10 @@ Check check_memory(const NodeSettings& settings, const Service& service) {
         allowed = settings.memory_limit.bytes;
         whose = "this container is limited to ";
     }
+    if (const auto& own = settings.memory_limit; !own.is_of_cgroup && own.bytes != 0 && own.bytes < allowed) {
+        allowed = own.bytes;
+        whose = "node.memory_bytes is ";
+    }
     Check out{"memory",
               whose + mebibytes(allowed) + "; the node is configured to use up to " + mebibytes(settings.memory_bytes)};
     if (settings.memory_bytes <= allowed) return out;

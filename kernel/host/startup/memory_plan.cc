@@ -150,6 +150,7 @@ MemoryPlan fit_memory(Config& config, const MemoryLimit& limit, bool clustered) 
     }
     const std::vector<PoolRule> rules = pool_rules(config, limit.bytes, clustered);
     const std::uint64_t scale = largest_scale(rules, limit.bytes);
+    const std::uint64_t connections_wanted = amount_of(config, "limits.connections");
     MemoryPlan plan{limit, {}};
     for (const PoolRule& rule : rules) {
         plan.pools.push_back({rule.name, rule.setting, rule.bytes_at(scale)});
@@ -158,6 +159,10 @@ MemoryPlan fit_memory(Config& config, const MemoryLimit& limit, bool clustered) 
         else if (rule.small != 0)
             lower(rule.setting, rule.amount_at(scale), rule.counts_bytes());
     }
+    // One address keeps its share of the connections, or it could take all of them.
+    const std::string per_address = "limits.connections_per_address";
+    lower(per_address, amount_of(config, per_address) * amount_of(config, "limits.connections") / connections_wanted,
+          false);
     return plan;
 }
 

@@ -110,6 +110,13 @@ TEST(MemoryPlan, ASmallNodeHasRoomForTheLargestBatchAndItsResponse) {
     EXPECT_GE(plan.large_bytes / 3 * 2, 4 * limits.page_bytes);
 }
 
+TEST(MemoryPlan, OneAddressCannotTakeAllConnectionsOfASmallNodeWithTls) {
+    Config config = config_with({{"security.mode", "required"}});
+    fit_into(config, 256);
+    EXPECT_LT(config.number("limits.connections"), 4800);
+    EXPECT_EQ(config.number("limits.connections_per_address"), config.number("limits.connections") * 2 / 5);
+}
+
 TEST(MemoryPlan, AnOrdinaryMachineKeepsEveryDefaultButTheOpenEndedOne) {
     Config config = config_with({{"security.mode", "required"}});
     const MemoryPlan plan = fit_into(config, 3072);
