@@ -76,7 +76,7 @@ class WholeRepository(unittest.TestCase):
         self.assertEqual(self.blamed(), set())
 
     def test_the_check_fails_if_the_documents_name_a_later_version_than_the_build(self) -> None:
-        self.change("meson.build", self.version, "0.6.0")
+        self.change("meson.build", self.version, "0.14.0")
         self.tool("--write")
         self.assertLessEqual({"CHANGELOG.md", "docs/internals/wire.md", "kernel/core/wire/roster_entry.h"}, self.blamed())
 

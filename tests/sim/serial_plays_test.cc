@@ -281,6 +281,7 @@ void the_only_complete_replica_is_not_ready(SerialStage& stage) {
     stage.at(1).roll_back();
     stage.start_all();
     for (int reads = 0; reads < 2; ++reads) stage.get_another({0, {1}});
+    stage.wait(seconds(2));  // A leader does not wait for a replica that has just been silent.
     stage.get({0, everybody});
 }
 
