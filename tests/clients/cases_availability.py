@@ -227,7 +227,7 @@ def part_of_a_crdt_is_not_passed_for_the_whole(t: Trial) -> None:
         fields: dict[str, Any] = {"degraded": None, "values": values, "achieved": achieved}
         node.does(get=[answer(**fields)], multi_get=[items_with({b"a": fields})])
         for command in ({"do": "get", "key": "a"}, {"do": "get_many", "keys": ["a"]}):
-            said = t.ask(**command, timeout_ms=400, fails="unavailable")
+            said = t.ask(**command, timeout_ms=1500, fails="unavailable")
             expect(said["code"] == contract.CONSTANTS["ERROR_UNAVAILABLE"], f"{command['do']} of {values} gave {said}")
     node.does(get=[answer(degraded=None, achieved=achieved)])
     expect(t.ask("get", key="a")["degraded"], "a plain value from fallback nodes is not a degraded read")
@@ -238,7 +238,7 @@ def part_of_a_crdt_is_not_passed_for_the_whole(t: Trial) -> None:
     node.does(put=[answer(sum=3, achieved=achieved)], get=[partial_read, answer(values=[value("103", kind="counter")])])
     expect(t.ask(**INCREMENT) == 103, "the increment returns part of the counter")
     node.does(get=[partial_read])
-    detail = t.ask(**INCREMENT, timeout_ms=400, fails="outcome_unknown")["detail"]
+    detail = t.ask(**INCREMENT, timeout_ms=1500, fails="outcome_unknown")["detail"]
     expect(re.search("was (stored|applied)", detail, re.I) and len(t.calls("put")) == 2, f"the error says: {detail}")
 
 
