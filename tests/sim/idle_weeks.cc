@@ -14,7 +14,7 @@
 namespace ashlar::sim {
 namespace {
 
-class IdleWeeks {
+class IdleWeeks final : Joiner {
 public:
     explicit IdleWeeks(const IdlePlan& plan)
         : plan_(plan), random_(plan.seed), disk_(plan.disk.crash(0, Loss::nothing)), now_(plan.start) {}
@@ -45,8 +45,8 @@ public:
         const Entries due = settled(*before, due_day);
         for (const auto& [key, entry] : *after)
             if (!due.contains(key)) return broken("the tombstone of ", name_of(key), " was not purged");
-        // A clock that was wrong may have written entries that become due only late.
-        if (due == settled(*before, last_day))
+        // A long TTL or a wrong clock makes an entry due only late.
+        if (due == settled(*before, last_day) && !has_late_version_)
             for (const Call& call : disk_->trace())
                 if (call.kind == CallKind::create && is_sstable(call.path))
                     return broken("the engine still writes SSTables after ", quiet_day, " days, such as ", call.path);
@@ -72,9 +72,27 @@ private:
         return WallTime{now.us - plan_.tombstone_grace->us};
     }
 
+    Result<Bytes> settled(TableId table, View entry, int day) const {
+        return settle(table, entry, Keep{time_of(day), permit_at(time_of(day), table)});
+    }
+    bool is_due_late(TableId table, View entry) const {
+        const Result<Bytes> early = settled(table, entry, due_day), late = settled(table, entry, last_day);
+        return early && late && *early != *late;
+    }
+
+    /// A version that was replaced stays in its SSTable, and makes a compaction due when it expires. No read returns
+    /// such a version, but every read of its key joins it.
+    Result<Bytes> join(TableId table, View a, View b) const noexcept override {
+        has_late_version_ = has_late_version_ || is_due_late(table, a) || is_due_late(table, b);
+        return plan_.joiner.join(table, a, b);
+    }
+    Result<Bytes> settle(TableId table, View entry, const Keep& keep) const noexcept override {
+        return plan_.joiner.settle(table, entry, keep);
+    }
+
     Result<void> start() {
         directory_.emplace(*disk_, "engine");
-        host_.emplace(*directory_, plan_.joiner, random_.next());
+        host_.emplace(*directory_, static_cast<const Joiner&>(*this), random_.next());
         auto made = make_plugin<StorageEngine>(plan_.engine, *host_, plan_.settings);
         if (!made) return broken("the engine does not start: ", made.error().detail);
         engine_ = std::move(*made);
@@ -117,9 +135,8 @@ private:
         Entries out;
         for (const auto& [key, entry] : entries) {
             const TableId table = std::get<TableId>(key);
-            const Keep keep{time_of(day), permit_at(time_of(day), table)};
-            const Result<Bytes> kept = plan_.joiner.settle(table, entry, keep);
-            if (kept && kept->empty() && keep.forget_before.us != 0) continue;
+            const Result<Bytes> kept = settled(table, entry, day);
+            if (kept && kept->empty() && permit_at(time_of(day), table).us != 0) continue;
             out.emplace_hint(out.end(), key, kept && !kept->empty() ? *kept : entry);
         }
         return out;
@@ -181,6 +198,7 @@ private:
     Made<StorageEngine> engine_;
     std::set<TableId> tables_;
     WallTime now_;
+    mutable bool has_late_version_ = false;
 };
 
 }  // namespace
