@@ -25,7 +25,7 @@ std::string json_text(std::string_view text) {
 
 std::string setup_json(const host::Setup& setup, const host::TlsKeys* keys, WallTime now) {
     const host::Config& config = setup.config;
-    const host::MemoryLimit& memory = setup.memory.limit;
+    const host::MemoryLimit memory = host::memory_limit();
     const auto reserves = config.engine_resources(Resource::Kind::disk_reserve);
     std::string out =
         kit::text("{\"clustered\": ", setup.clustered,

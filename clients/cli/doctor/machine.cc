@@ -91,8 +91,8 @@ Check check_memory(const NodeSettings& settings, const Service& service) {
         allowed = settings.memory_limit.bytes;
         whose = "this container is limited to ";
     }
-    if (const auto& own = settings.memory_limit; !own.is_of_cgroup && own.bytes != 0 && own.bytes < allowed) {
-        allowed = own.bytes;
+    if (const std::uint64_t own = settings.number("node.memory_bytes"); own != 0 && own < allowed) {
+        allowed = own;
         whose = "node.memory_bytes is ";
     }
     Check out{"memory",
