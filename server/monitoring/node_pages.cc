@@ -34,7 +34,7 @@ Readiness readiness_of(const StatusFacts& status, bool stopping) {
         const std::string& datacentre = placed != nullptr ? placed->datacentre : node.entry.datacentre;
         if (status.local_datacentre && datacentre != *status.local_datacentre) continue;
         members += node.member ? 1 : 0;
-        up += node.member && node.state != PeerState::down ? 1 : 0;
+        up += node.member && node.state != PeerState::down && node.refusal.empty() ? 1 : 0;
     }
     if (2 * up < members && !status.refused_tables.empty())
         return {false, kit::text("this node can reach only ", up, " of ", members, " nodes",

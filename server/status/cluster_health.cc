@@ -41,7 +41,7 @@ std::string doubt_about(const NodeStatus& node) {
     const std::string& name = node.entry.name;
     if (!node.refusal.empty())
         return kit::text(name, " is running but was rejected: ", node.refusal,
-                         ". Install the same version on both nodes, then restart the rejected node");
+                         ". Correct the difference, and restart the node that you changed");
     if (!node.lacks.empty())
         return kit::text(name, " lacks the conflict resolver ", node.lacks,
                          ", which a table uses: install conflict_resolver_", node.lacks,

@@ -188,6 +188,13 @@ TEST_F(ReadinessTest, AnIsolatedNodeIsNotReadyOnlyIfItAlsoHasToRefuseRequests) {
     EXPECT_TRUE(readiness_of(status_, false).ready) << "cut off, but one node is enough for its tables";
 }
 
+TEST_F(ReadinessTest, NodesThatAreRunningButRejectedCannotBeReached) {
+    status_.refused_tables = {"default"};
+    nodes(3, 0);
+    status_.nodes[1].refusal = status_.nodes[2].refusal = "protocol is 17 to 18 on this node and 6 to 13 on the other";
+    EXPECT_FALSE(readiness_of(status_, false).ready);
+}
+
 TEST_F(ReadinessTest, ANodeThatServesLocalLevelsCountsOnlyItsOwnDataCentre) {
     const auto is_ready_with = [this](int up, std::initializer_list<std::size_t> in_east) {
         nodes(up, 7 - up);

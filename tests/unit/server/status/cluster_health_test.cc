@@ -80,7 +80,7 @@ TEST(ClusterHealth, ANodeWithMismatchedPluginsIsReportedWithTheMismatchAndNotAsD
     EXPECT_EQ(out.warnings,
               (std::vector<std::string>{
                   "n2 is running but was rejected: partitioner is ordered 1.0.0 here and ordered 2.0.0 there. "
-                  "Install the same version on both nodes, then restart the rejected node",
+                  "Correct the difference, and restart the node that you changed",
                   "n3 lacks the conflict resolver mine, which a table uses: install "
                   "conflict_resolver_mine.so in its plugins.directory and restart the node"}));
 }
