@@ -137,6 +137,40 @@ TEST_F(Availability, AReplicaThatAwaitsItsHintsReportsNoSum) {
     EXPECT_EQ(cluster->get(1, "key").value(), "3");
 }
 
+class ReturnedReplica : public Availability {
+protected:
+    /// Node 1 has missed the addition of "t" to a set, and waits for its hints.
+    void SetUp() override {
+        start("crdt", add('a'));
+        cluster->lose({1});
+        ASSERT_TRUE(cluster->put(2, "key", add('t')).ok());
+        cluster->hold_back("push_hint");
+        cluster->hold_back_comparisons();
+        cluster->at(1).restart();
+        cluster->bring_back(1);
+    }
+    static Bytes add(char element) { return Bytes("\315crdt\x01\x01\x00\x02\x01", 10) + element; }
+    static Bytes remove(char element) { return Bytes("\315crdt\x01\x01\x00\x03\x01", 10) + element; }
+};
+
+TEST_F(ReturnedReplica, RemovesAnElementThatItHasMissed) {
+    ASSERT_TRUE(cluster->put(1, "key", remove('t')).ok());
+    cluster->let_go();
+    EXPECT_EQ(cluster->get(2, "key", all).value(), R"(["a"])");
+}
+
+TEST_F(ReturnedReplica, AcceptsAStrictOperationAlthoughItCannotCatchUp) {
+    hang({2, 3});
+    const Bytes operation = add('b');
+    port::Request request = TestNode::order_of(port::Call::put, "key");
+    request.item.value = operation;
+    request.strict = true;
+    request.consistency = Consistency{Level::any};
+    EXPECT_TRUE(cluster->call(1, request).ok());
+    request.consistency = one;
+    EXPECT_TRUE(cluster->call(1, request).ok());
+}
+
 TEST_F(Availability, AnEmptyFallbackNodeDoesNotDisplaceASlowReplica) {
     start();
     cluster->lose({3});

@@ -20,6 +20,7 @@ struct WriteSituation {
     KeyRequest write;
     WriteFacts facts{rules, limits, write};
     std::uint32_t stored_values = 1;
+    bool is_behind = false;  ///< Becomes WriteFacts::may_lack_elements once the entry has been looked up.
 
     void give_context() {
         kit::CausalContext scratch;
@@ -89,6 +90,12 @@ constexpr WriteRow write_rows[] = {
     {"the resolver gets the entry if it asks",
      [](WriteSituation& s) { s.give_context(), s.facts.resolver_lacks_entry = true; }, Action::build_on_entry,
      Action::create_version},
+    {"a replica that may lack elements catches up",
+     [](WriteSituation& s) { s.write.is_crdt_operation = s.facts.resolver_lacks_entry = s.is_behind = true; },
+     Action::build_on_entry, Action::catch_up},
+    {"a replica catches up only once",
+     [](WriteSituation& s) { s.facts.resolver_lacks_entry = s.is_behind = s.write.catches_up = true; },
+     Action::build_on_entry, Action::create_version},
     {"a full table compares the sizes", [](WriteSituation& s) { s.give_context(), s.facts.is_over_quota = true; },
      Action::build_on_entry, Action::create_version},
 };
@@ -109,6 +116,7 @@ TEST(PlanWrite, FollowsTheTableOfRules) {
             for (Version& version : reading.versions) version.wall = WallTime{1000};
             const FoundEntry own = reading.values == 0 ? FoundEntry{} : FoundEntry{"an entry", &reading};
             situation.facts.own = &own;
+            situation.facts.may_lack_elements = situation.is_behind;
             plan = plan_write(situation.facts);
         }
         EXPECT_EQ(plan.action, row.in_the_end);

@@ -259,6 +259,10 @@ void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const port::Re
     answered(turn, id);
 }
 
+void Coordinator::fail_round(const port::Turn& turn, Operation& op, const port::Rejection& why) {
+    if (!op.epoch_wait.has_passed_by || !ops_.wait_for_epoch(turn, op)) refuse(turn, op.id, why);
+}
+
 void Coordinator::answered(const port::Turn& turn, base::SlotId id) {
     Operation& op = ops_.at(id);
     kit::invariant(op.stage() != Stage::completing, "a request is answered only once");

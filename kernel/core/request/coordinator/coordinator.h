@@ -98,6 +98,7 @@ private:
     void confirm_context(const port::Turn& turn, Operation& op, const FoundEntry& found);
     void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) override;
     void refuse(const port::Turn& turn, base::SlotId id, const port::Rejection& why) override;
+    void fail_round(const port::Turn& turn, Operation& op, const port::Rejection& why) override;
     void answered(const port::Turn& turn, base::SlotId id) override;
     void finish(const port::Turn& turn, base::SlotId id) override;
     void read_done(const port::Turn& turn, base::SlotId id, const LocalReadResult& answer) override;

@@ -179,14 +179,10 @@ port::Objection admit_write(const CoordinatorContext& gate, const port::Turn& tu
     op.request = request.request;
     op.value.assign(item.value);
     op.overwrite = item.overwrite;
-    op.is_crdt_operation = !op.is_remove() && table.resolver.is_operation(item.value);
     if (item.lacks_value && !op.is_remove())
         return fail(Code::invalid_request,
                     "the request has no value: set the field `value`, using zero bytes for an empty value (some "
                     "languages silently omit a misspelt field)");
-    auto needs = table.placement->write_needs(op.write_level, op.token);
-    if (!needs) return needs.error();
-    op.write_needs = std::move(*needs);
     // Only clients with read permission may learn a counter's value from a write.
     if ((table.resolver.has_operations() || op.call == port::Call::settle) && request.user != nullptr)
         op.without_values = !access::allows(gate.guard.agreed(), *request.user, kit::right::read, table.table);
@@ -194,14 +190,11 @@ port::Objection admit_write(const CoordinatorContext& gate, const port::Turn& tu
 
     auto given = admit_context(gate, turn, table, item.key, item.has_context ? item.context : View{});
     if (!given) return about_context(given.error());
-    auto doubted = doubts_counters(gate, table.is_serial() ? View() : given->causal);
-    if (!doubted) return about_context(doubted.error());
-    op.is_context_doubted = *doubted;
     op.seen.assign(given->causal);
     op.stamp = given->stamp;
     if (!given->causal.empty()) op.context = ContextSource::client;
-
     op.retry = RetryState::of(attempt_of(request, turn.now.wall));
+    if (auto why = prepare_write(gate, table, op)) return why;
     if (op.is_crdt_operation && op.retry.attempt == Attempt::repeated)
         op.retry.seen_by_receiver = gate.requests.may_have_handled(name_of(op), creation_of_request(op, turn.now));
     if (table.is_serial()) {
@@ -271,11 +264,17 @@ Result<void> admit_counters(const CoordinatorContext& gate, View causal, View he
     return fail(Code::invalid_request, "the context is damaged; pass the context from a read unchanged");
 }
 
-Result<bool> doubts_counters(const CoordinatorContext& gate, View causal) {
-    auto known = admit_counters(gate, causal, {});
-    if (known) return false;
-    if (known.error().code == Code::unavailable) return true;
-    return known.error();
+port::Objection prepare_write(const CoordinatorContext& gate, const tables::ServedTable& table, Operation& op) {
+    op.is_crdt_operation = !op.is_remove() && table.resolver.is_operation(op.value);
+    auto needs = table.placement->write_needs(op.write_level, op.token);
+    if (!needs) return needs.error();
+    op.write_needs = std::move(*needs);
+    const auto known = admit_counters(gate, table.is_serial() ? View() : View(op.seen), {});
+    if (!known && known.error().code != Code::unavailable) return about_context(known.error());
+    // A restarted node creates versions before its gossip has reached everyone, so the replicas may confirm the claim.
+    // A node that only finishes a write creates no version, and does not rely on the context.
+    op.is_context_doubted = !known && op.retry.attempt != Attempt::finishing;
+    return {};
 }
 
 port::Rejection about_context(const Error& error) {
@@ -308,11 +307,6 @@ port::Objection admit_item(const CoordinatorContext& gate, const port::Turn& tur
     } else if (item.touch.us != 0 && op.call == port::Call::get) {
         if (auto why = admit_touch(table, item.touch)) return why;
         op.touch = item.touch;
-    }
-    if (op.is_context_doubted || op.reads_first() || op.retry.awaits_verdict()) {
-        auto needs = table.placement->needs(op.read_level, op.token);
-        if (!needs) return needs.error();
-        op.read_needs = std::move(*needs);
     }
     return {};
 }

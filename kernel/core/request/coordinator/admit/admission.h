@@ -19,17 +19,16 @@ port::Objection admit_request(const CoordinatorContext& gate, const port::Turn& 
 port::Objection admit_item(const CoordinatorContext& gate, const port::Turn& turn, tables::ServedTable& table,
                            const port::Request& request, const port::Item& item, Operation& op);
 
+/// Derives the rest of a write from its arguments in `op`, whether they came from a client or from another node.
+port::Objection prepare_write(const CoordinatorContext& gate, const tables::ServedTable& table, Operation& op);
+
 /// Decodes a client's context. Rejects one that is too large, or whose timestamp is ahead by more than the clock skew.
 Result<Given> admit_context(const CoordinatorContext& gate, const port::Turn& turn, const tables::ServedTable& table,
                             View key, View bytes);
 /// Rejects a causal context that claims versions that were never created, because it would hide future writes. This
 /// node knows its own version counter exactly, and other nodes' from gossip or from `held`, the stored entry's context.
 Result<void> admit_counters(const CoordinatorContext& gate, View causal, View held);
-/// Whether the context claims versions that this node has not heard of. The replicas must then be read first, because a
-/// restarted node creates versions before its gossip has reached everyone. Fails if the claim cannot be true.
-Result<bool> doubts_counters(const CoordinatorContext& gate, View causal);
-
-/// Gives an error of one of the three functions above its reason.
+/// Gives an error of one of the two functions above its reason.
 port::Rejection about_context(const Error& error);
 
 }  // namespace ashlar::request

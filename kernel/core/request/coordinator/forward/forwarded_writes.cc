@@ -27,19 +27,18 @@ wire::ForwardResponse declined(wire::Ref ref, const Error& error) {
 }  // namespace
 
 void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask, ReplyTarget& origin) {
-    auto admitted = admit(turn, from, ask);
-    if (!admitted) return (void)ops_.send(turn, from, declined(ask.ref, admitted.error()));
+    const auto table = admit(turn, from, ask);
+    if (!table) return (void)ops_.send(turn, from, declined(ask.ref, table.error()));
     Operation& op = ops_.allocate(ask.key.table, &origin);
     const base::SlotId id = op.id;
     from_message(ask, op);
-    if (const auto why = ops_.claim_value(op)) {
+    auto why = prepare_write(context_, **table, op);
+    if (!why) why = ops_.claim_value(op);
+    if (why) {
         ops_.end(id);
         return (void)ops_.send(turn, from, declined(ask.ref, why->error));
     }
-    op.is_context_doubted = admitted->doubted;
-    op.is_crdt_operation = admitted->is_crdt_operation;
-    op.read_needs = std::move(admitted->read);
-    op.write_needs = std::move(admitted->write);
+    if ((*table)->rules.is_last_write_wins) context_.stamps.observe_stamp(ask.stamp, turn.now.wall);
     op.began = turn.now.steady;
     op.waits.begin_heard(turn);
     op.deadline = turn.now.steady + std::min(ask.left, left_most);
@@ -84,7 +83,7 @@ NodeId Forwarder::origin_of(const Operation& op) {
     return op.forwarding.given() ? states_.at(op.forwarding).origin : NodeId{};
 }
 
-Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
+Result<tables::ServedTable*> Forwarder::admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
     if (ops_.closed()) return fail(Code::closed, "this node is stopping; use another node");
     if (ops_.away(turn.now.steady)) return fail(Code::unavailable, std::string(was_away_words));
     auto admitted =
@@ -93,41 +92,18 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
     tables::ServedTable* const table = *admitted;
     if (!ops_.has_room(ask.key.table, 1)) return ops_.no_room(*table->table, 1);
     if (table->is_serial()) return fail(Code::invalid_request, "only the leader can write a key in a serial table");
-    const auto call = static_cast<port::Call>(ask.call);
-    if (!may_be_forwarded(call) || ask.key.key.empty())
+    if (!may_be_forwarded(static_cast<port::Call>(ask.call)) || ask.key.key.empty())
         return fail(Code::invalid_request, "only the write of one key can be forwarded");
     if (ask.again && !ask.request.given())
         return fail(Code::invalid_request, "only a write with a request ID can be finished");
-    auto doubted = doubts_counters(context_, ask.seen);
-    if (!doubted) return doubted.error();
-    if (table->rules.is_last_write_wins) context_.stamps.observe_stamp(ask.stamp, turn.now.wall);
-    Admitted out;
-    // A node that only finishes a write creates no version, so it does not rely on the context.
-    out.doubted = *doubted && !ask.again;
-    out.is_crdt_operation = call != port::Call::remove && table->resolver.is_operation(ask.value);
-    auto write = table->placement->write_needs(ask.write, ask.key.token);
-    if (!write) return write.error();
-    auto read = table->placement->needs(ask.read, ask.key.token);
-    if (!read) return read.error();
-    out.write = std::move(*write);
-    out.read = std::move(*read);
-    return out;
+    return table;
 }
 
-void Forwarder::answer(const port::Turn& turn, const Operation& op, const port::Reply& reply) {
+void Forwarder::respond(const port::Turn& turn, const Operation& op, wire::ForwardResponse response) {
     const State& state = states_.at(op.forwarding);
-    wire::ForwardResponse answer = to_message(reply);
-    answer.ref = state.ref;
-    answer.waited = op.waits.account(turn);
-    (void)ops_.send(turn, state.origin, answer);
-}
-
-void Forwarder::refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure) {
-    const State& state = states_.at(op.forwarding);
-    wire::ForwardResponse answer = to_message(failure);
-    answer.ref = state.ref;
-    answer.waited = op.waits.account(turn);
-    (void)ops_.send(turn, state.origin, answer);
+    response.ref = state.ref;
+    response.waited = op.waits.account(turn);
+    (void)ops_.send(turn, state.origin, response);
 }
 
 }  // namespace ashlar::request

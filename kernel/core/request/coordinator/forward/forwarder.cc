@@ -254,8 +254,7 @@ void Forwarder::pass_by(const port::Turn& turn, Operation& op) {
 void Forwarder::lost(const port::Turn& turn, Operation& op, NodeId node) {
     kit::existing(op.awaited(node), "only an unanswered request can be lost").state = ReplicaRequest::State::no;
     if (try_others(turn, op)) return ops_.park(op.id);
-    if (ops_.pauses_after_all(turn, op)) return;
-    lifecycle_.refuse(turn, op.id, fail(Code::unavailable, "the connection to the coordinator of the write was lost"));
+    lifecycle_.fail_round(turn, op, fail(Code::unavailable, "the connection to the coordinator of the write was lost"));
 }
 
 void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardResponse& answer) {
@@ -267,24 +266,18 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
     // If the node was reported as silent, tell the failure detector that it has responded after all.
     if (ask->is_silent()) context_.members.data_path(from, true, turn.now.steady - ask->sent, turn.now);
     ask->state = answer.fault.none() ? ReplicaRequest::State::yes : ReplicaRequest::State::no;
-    if (!answer.fault.none()) {
-        // The failed node was asked only to replicate an existing copy, so the chosen coordinator may still succeed.
-        const NodeId coordinator = coordinator_of(*op);
-        if (coordinator.value != 0 && coordinator != from) {
-            if (ask_next(turn, *op) || op->awaits_replicas()) return ops_.park(id);
-            const View why = "the coordinator of the write cannot be reached";
-            return lifecycle_.refuse(turn, id, fail(Code::unavailable, std::string(why)));
-        }
-        if (answer.landed != wire::Landed::maybe) {
-            unchoose(*op);
-            if (ops_.pauses_for(turn, *op, answer.fault)) return;
-            if (concerns_only_sender(context_.catalogue, *op, answer.fault)) {
-                if (try_others(turn, *op)) return ops_.park(id);
-                if (ops_.pauses_after_all(turn, *op)) return;
-            }
-        }
+    // A node that was asked only to replicate an existing copy has failed, but the coordinator may still succeed.
+    if (const NodeId chosen = coordinator_of(*op); !answer.fault.none() && chosen.value != 0 && chosen != from) {
+        if (ask_next(turn, *op) || op->awaits_replicas()) return ops_.park(id);
+        return lifecycle_.refuse(turn, id, fail(Code::unavailable, "the coordinator of the write cannot be reached"));
     }
+    const bool is_declined = !answer.fault.none() && answer.landed != wire::Landed::maybe;
+    if (is_declined) unchoose(*op);
+    if (is_declined && ops_.pauses_for(turn, *op, answer.fault)) return;
+    const bool suits_others = is_declined && concerns_only_sender(context_.catalogue, *op, answer.fault);
+    if (suits_others && try_others(turn, *op)) return ops_.park(id);
     op->quorum.report(achieved_of(answer));
+    if (suits_others) return lifecycle_.fail_round(turn, *op, rejection_of(answer));
     if (!answer.fault.none()) return lifecycle_.refuse(turn, id, rejection_of(answer));
     port::Reply reply = reply_of(answer);
     lifecycle_.deliver(turn, id, reply);

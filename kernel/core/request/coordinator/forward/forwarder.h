@@ -24,8 +24,8 @@ public:
                                  "Writes that this node forwarded to a replica of their key.", "request_forwards")),
           run_id_(run_id) {}
 
-    void answer(const port::Turn& turn, const Operation& op, const port::Reply& reply);
-    void refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure);
+    /// Sends the result of a write to the node that has forwarded it.
+    void respond(const port::Turn& turn, const Operation& op, wire::ForwardResponse response);
     void release(const Operation& op) { states_.give_back(op.forwarding); }
     /// Ends the writes that `from` has forwarded but not started, or those of all nodes if `from` is not set.
     void drop_unstarted(NodeId from);
@@ -56,12 +56,6 @@ private:
         bool is_taken_back = false;  ///< No better candidate has responded, so this node coordinates the write.
         void clear() { *this = State{}; }
     };
-    struct Admitted {
-        std::shared_ptr<const ring::Needs> read;
-        std::shared_ptr<const ring::Needs> write;
-        bool doubted = false;
-        bool is_crdt_operation = false;
-    };
 
     // Defined in forwarder.cc.
     NodeId& coordinator_of(const Operation& op) { return states_.at(op.forwarding).coordinator; }
@@ -76,7 +70,7 @@ private:
     // Defined in forwarded_writes.cc.
     NodeId origin_of(const Operation& op);
     bool came_from_peer(const Operation& op) { return origin_of(op).value != 0; }
-    Result<Admitted> admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask);
+    Result<tables::ServedTable*> admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask);
 
     const CoordinatorContext& context_;
     Operations& ops_;

@@ -34,7 +34,6 @@ struct Handling {
     Instant deadline;
     Consistency read_level;
     Consistency write_level;
-    std::shared_ptr<const ring::Needs> read_needs;
     std::shared_ptr<const ring::Needs> write_needs;
     Duration touch{0};  ///< A get extends the TTL of the values that it finds to at least this.
     Sync sync = Sync::always;
@@ -121,7 +120,7 @@ struct Operation : KeyRequest, Handling, Round, Buffers, StageStates, RequestTra
     /// sibling at worst. A retry can miss its first attempt, which docs/consistency.md gives as a limit of sloppy
     /// quorums.
     bool tolerates_partial_read() const {
-        return writes() && call != port::Call::put_if && !is_context_doubted && counts_fallback_nodes();
+        return catches_up || (writes() && call != port::Call::put_if && !is_context_doubted && counts_fallback_nodes());
     }
     /// Whether this strict write may proceed once its initial read has reached as many replicas as the write needs. A
     /// retry may not, because it could miss its first attempt.

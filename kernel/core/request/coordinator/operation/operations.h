@@ -113,17 +113,11 @@ public:
 
     /// Adds a node's name and address to an error that it reported.
     Error with_node_name(NodeId node, Error error) const;
-    /// Schedules a repeat of the stage after a replica reported another epoch. Returns false if it is too late for
-    /// that.
+    /// Schedules a repeat of the stage after a replica reported another epoch. Returns false if it is too late.
     bool wait_for_epoch(const port::Turn& turn, Operation& op);
     /// Returns true if `fault` reports another epoch, and the operation now waits. After a few pauses it returns false
     /// instead, because that node may be cut off from the metadata, and the response then counts as a failure.
     bool pauses_for(const port::Turn& turn, Operation& op, const wire::Fault& fault);
-    /// Call this before a round fails. Returns true if it will be repeated instead, because it has passed by a node
-    /// with another epoch, and cannot do without that node.
-    bool pauses_after_all(const port::Turn& turn, Operation& op) {
-        return op.epoch_wait.has_passed_by && wait_for_epoch(turn, op);
-    }
 
     static bool may_speculate(const Operation& op);
     static LatencyTracker::Read read_kind(const Operation& op);

@@ -17,23 +17,17 @@ void begin_round(const CoordinatorContext& context, Operation& op, const std::sh
 Result<void> renew_needs(const CoordinatorContext& context, Operation& op) {
     const tables::ServedTable* table = context.catalogue.find(op.table);
     if (table == nullptr) return table_dropped();
-    if (op.read_needs != nullptr) {
-        auto needs = table->placement->needs(op.read_level, op.token);
-        if (!needs) return needs.error();
-        op.read_needs = std::move(*needs);
-    }
-    if (op.write_needs != nullptr) {
-        auto needs = table->placement->write_needs(op.write_level, op.token);
-        if (!needs) return needs.error();
-        op.write_needs = std::move(*needs);
-    }
+    if (op.write_needs == nullptr) return {};
+    auto needs = table->placement->write_needs(op.write_level, op.token);
+    if (!needs) return needs.error();
+    op.write_needs = std::move(*needs);
     return {};
 }
 
-void choose_readers(const CoordinatorContext& context, Operation& op, const tables::ServedTable& table,
-                    const TokenRange& tokens, Token first) {
+void choose_readers(const CoordinatorContext& context, Operation& op, const std::shared_ptr<const ring::Needs>& needs,
+                    const tables::ServedTable& table, const TokenRange& tokens, Token first) {
     const Walk& walk = table.placement->walk(first);
-    begin_round(context, op, op.read_needs, table, walk, tokens);
+    begin_round(context, op, needs, table, walk, tokens);
     op.returned_wait = {};
     table.orders->as_of(context.members.changes());
     op.candidates = table.orders->readers(walk, context.catalogue.self(), context.health, !op.strict);

@@ -11,12 +11,12 @@ namespace ashlar::request {
 /// Forgets the operation's earlier requests, and begins a round with the current replicas of `tokens`.
 void begin_round(const CoordinatorContext& context, Operation& op, const std::shared_ptr<const ring::Needs>& needs,
                  const tables::ServedTable& table, const Walk& walk, const TokenRange& tokens);
-/// Recomputes the quorum sizes from the current ring and table settings.
+/// Recomputes the size of a write's quorum from the current ring and table settings.
 Result<void> renew_needs(const CoordinatorContext& context, Operation& op);
 
 /// Begins a round that reads `tokens`, with the replicas of the token `first` as its candidates.
-void choose_readers(const CoordinatorContext& context, Operation& op, const tables::ServedTable& table,
-                    const TokenRange& tokens, Token first);
+void choose_readers(const CoordinatorContext& context, Operation& op, const std::shared_ptr<const ring::Needs>& needs,
+                    const tables::ServedTable& table, const TokenRange& tokens, Token first);
 /// Whether the read must ask both the old and the new replicas: it has ReadOptions::both_rings, and its partition is in
 /// the stage of a move in which the new replicas take writes but do not serve ordinary reads yet.
 inline bool reads_both_rings(const CoordinatorContext& context, const Operation& op) {

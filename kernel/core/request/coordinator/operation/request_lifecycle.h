@@ -17,6 +17,8 @@ public:
     /// Sends the reply or the error, and then calls answered().
     virtual void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) = 0;
     virtual void refuse(const port::Turn& turn, base::SlotId id, const port::Rejection& why) = 0;
+    /// Refuses an operation that has reached too few nodes, or repeats its stage if one of them was in another epoch.
+    virtual void fail_round(const port::Turn& turn, Operation& op, const port::Rejection& why) = 0;
     /// Ends an operation whose client has its reply, unless it is a write that still waits for replicas.
     virtual void answered(const port::Turn& turn, base::SlotId id) = 0;
     /// Ends the operation unconditionally, and stores hints for the replicas that lack its write.

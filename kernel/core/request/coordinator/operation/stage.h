@@ -3,8 +3,7 @@
 //   get                admitted -> reading -> deciding
 //   write              admitted -> [reading -> deciding] -> [looking_up] -> writing -> [completing]
 //   remembered retry   admitted -> resending -> writing -> [completing]
-//   forwarded write    admitted -> forwarded, and at its coordinator admitted -> awaiting_start -> admitted -> as a
-//   write
+//   forwarded write    admitted -> forwarded, and at its coordinator admitted -> awaiting_start -> admitted -> ...
 //
 // An operation can end in any stage, and Supervisor ends it at its deadline at the latest.
 #pragma once
@@ -34,7 +33,7 @@ enum class Stage : std::uint8_t {
     using enum Stage;
     const bool starts = from == admitted || from == queued;
     // A request is routed again after a read has confirmed its context, after the ring changed during forwarding, or
-    // after its lookup has shown that the replicas must be asked about an earlier attempt.
+    // after its lookup has shown that the other replicas must be read.
     const bool is_routed = starts || from == deciding || from == forwarded || from == looking_up;
     const bool makes_version = is_routed || from == resending || from == writing;
     switch (to) {

@@ -26,6 +26,13 @@ bool still_holds(const Operation& op, const tables::ServedTable& table, const Re
     return reading.truncated || kit::context_holds(reading.context, op.outcome.made);
 }
 
+bool may_lack_elements(const CoordinatorContext& context, const Operation& op, const tables::ServedTable& table,
+                       const FoundEntry& own) {
+    if (own.has_value() && table.resolver.resolver->only_accumulates(own.reading->versions.front())) return false;
+    return (context.catalogue.may_be_stale() || !op.outcome.knows_key) &&
+           tables::is_owner(table.placement->walk(op.token), context.catalogue.self());
+}
+
 }  // namespace
 
 PlanPhase::PlanPhase(const CoordinatorContext& context, RequestLifecycle& lifecycle, const StorageEngine& engine,
@@ -74,6 +81,7 @@ void PlanPhase::continue_after_read(const port::Turn& turn, Operation& op, const
                                                              const FoundEntry* own) const {
     WriteFacts facts{table.rules, context_.limits, op, own};
     facts.is_over_quota = context_.catalogue.usage().is_full(*table.table);
+    if (own != nullptr && op.is_crdt_operation) facts.may_lack_elements = may_lack_elements(context_, op, table, *own);
     // The other facts only decide whether to look the entry up.
     if (own != nullptr) return facts;
     const Instant oldest_retry{turn.now.steady.us - context_.limits.tombstone_grace.us};
@@ -152,6 +160,10 @@ void PlanPhase::plan_with_entry(const port::Turn& turn, Operation& op, tables::S
     if (op.request.given() && follow_verdict(turn, op, table, Evidence::own_entry, own)) return;
     if (own.reading != nullptr) observe_stamps(turn, op, table, *own.reading);
     const WritePlan plan = plan_write(facts_of(turn, op, table, &own));
+    if (plan.action == WritePlan::Action::catch_up) {
+        op.catches_up = true;
+        return lifecycle_.proceed(turn, op.id);
+    }
     if (plan.is_crowded) crowded_.note(op.table, op.key);
     if (plan.action == WritePlan::Action::refuse) return lifecycle_.refuse(turn, op.id, *plan.objection);
     if (plan.is_crowded) siblings_warned_.add();

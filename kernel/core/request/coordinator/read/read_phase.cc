@@ -69,14 +69,16 @@ Progress continue_with_substitutes(const port::Turn& turn, Operation& op, const 
 void ReadPhase::begin(const port::Turn& turn, Operation& op) {
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
+    const auto needs = table->placement->needs(op.read_level, op.token);
+    if (!needs) return lifecycle_.refuse(turn, op.id, needs.error());
     op.enter(Stage::reading);
     op.reading.has_substitutes = false;
     if (reads_both_rings(context_, op)) {
         if (auto chosen = choose_readers_of_both_rings(context_, op, *table); !chosen)
             return lifecycle_.refuse(turn, op.id, chosen.error());
     } else {
-        if (const auto own = read_alone(turn, op, *table)) return complete(turn, op, *own, true);
-        choose_readers(context_, op, *table, TokenRange{op.token, op.token}, op.token);
+        if (const auto own = read_alone(turn, op, *table, (*needs)->groups)) return complete(turn, op, *own, true);
+        choose_readers(context_, op, *needs, *table, TokenRange{op.token, op.token}, op.token);
     }
     // Prefer replicas that accept writes. A replica that rejects them stays stale, so each read would cause another
     // write-back. The change feed would report that write, its consumers would read the key again, and so on.
@@ -89,8 +91,8 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
 
 void ReadPhase::advance(const port::Turn& turn, Operation& op) {
     auto entry = ask_enough(turn, op);
-    if (!entry && !ops_.pauses_after_all(turn, op)) return lifecycle_.refuse(turn, op.id, entry.error());
-    if (entry && *entry) complete(turn, op, **entry, false);
+    if (!entry) return lifecycle_.fail_round(turn, op, entry.error());
+    if (*entry) complete(turn, op, **entry, false);
 }
 
 void ReadPhase::hear(const port::Turn& turn, NodeId from, const wire::ReadResponse& answer) {
@@ -135,8 +137,8 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
     lifecycle_.read_finished(turn, op, found);
 }
 
-std::optional<View> ReadPhase::read_alone(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
-    const std::vector<Need>& groups = op.read_needs->groups;
+std::optional<View> ReadPhase::read_alone(const port::Turn& turn, Operation& op, const tables::ServedTable& table,
+                                          const std::vector<Need>& groups) {
     const tables::Catalogue& catalogue = context_.catalogue;
     const bool one = groups.size() == 1 && groups.front().count == 1;
     if (!one || (!groups.front().datacentre.empty() && groups.front().datacentre != catalogue.seat().datacentre))
@@ -305,7 +307,8 @@ void ReadPhase::repair_replicas(const port::Turn& turn, Operation& op, const Fou
     if (op.asks.size() < 2 || found.bytes.empty()) return;
     EntryKey key{op.token, op.table, op.key};
     for (const ReplicaRequest& ask : op.asks) {
-        const bool holds = ask.state == ReplicaRequest::State::yes || ask.returned;
+        const bool holds = ask.state == ReplicaRequest::State::yes || ask.returned ||
+                           (op.catches_up && ask.state == ReplicaRequest::State::lacks);
         if (!holds || !ask.target.owner() || !is_behind(ask.hash, op.reading.gathered_hash, found.has_value()))
             continue;
         repairs_.add();

@@ -42,7 +42,8 @@ private:
     // None of the following functions ends the operation.
 
     /// Returns this node's entry if it is in memory and satisfies the quorum alone. It is valid until the next call.
-    std::optional<View> read_alone(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
+    std::optional<View> read_alone(const port::Turn& turn, Operation& op, const tables::ServedTable& table,
+                                   const std::vector<Need>& groups);
     /// Asks as many candidates as the quorum needs. Returns the merged entry once enough replicas have responded,
     /// nothing while responses are pending, and an error if the quorum can no longer succeed.
     Result<std::optional<View>> ask_enough(const port::Turn& turn, Operation& op);

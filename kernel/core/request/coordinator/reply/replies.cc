@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kit/text.h"
+#include "request/coordinator/forward/forward_messages.h"
 #include "request/coordinator/operation/replica_choice.h"
 #include "request/coordinator/operation/request_errors.h"
 #include "request/coordinator/rules/judge_retry.h"
@@ -138,11 +139,11 @@ void Replies::ToBatch::refuse(const port::Turn& turn, const Operation& op, const
 
 void Replies::ToOrigin::reply(const port::Turn& turn, const Operation& op, port::Reply& reply) {
     replies.complete(turn, op, reply);
-    replies.forwarder_.answer(turn, op, reply);
+    replies.forwarder_.respond(turn, op, to_message(reply));
 }
 
 void Replies::ToOrigin::refuse(const port::Turn& turn, const Operation& op, const port::Rejection& why) {
-    replies.forwarder_.refuse(turn, op, replies.refusal_of(op, why));
+    replies.forwarder_.respond(turn, op, to_message(replies.refusal_of(op, why)));
 }
 
 void Replies::refuse(const port::Turn& turn, port::Ticket ticket, const port::Rejection& why,

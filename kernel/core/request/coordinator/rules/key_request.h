@@ -34,6 +34,8 @@ struct KeyRequestFields {
     bool is_crdt_operation = false;
     /// The context names versions unknown to this node, so a read must confirm them.
     bool is_context_doubted = false;
+    /// The coordinator reads the other replicas only to bring its own entry up to date (WritePlan::Action::catch_up).
+    bool catches_up = false;
     RetryState retry;
 };
 
@@ -57,7 +59,7 @@ struct KeyRequest : KeyRequestFields {
     /// Whether the request begins with a quorum read.
     bool reads_first() const {
         if (retry.attempt == Attempt::finishing) return false;
-        if (retry.verdict == RetryVerdict::needs_read) return true;
+        if (retry.verdict == RetryVerdict::needs_read || catches_up) return true;
         if (call == port::Call::put) return overwrite && !has_context();
         return !is_remove() || !has_context();
     }

@@ -92,6 +92,9 @@ WritePlan plan_write(const WriteFacts& facts) {
     if (is_unread && !stands_alone && write.is_restore()) return {look_up};
     if (adds_sibling && write.is_restore() && tables::latest_of(*stored) > write.written_at) plan.action = keep_entry;
 
+    // A CRDT operation removes only the elements that its coordinator holds. Any read has already caught up.
+    if (facts.may_lack_elements && !write.reads_first() && !write.replaces_found()) return {catch_up};
+
     if (!is_unread) return plan;
     // VersionMaker compares the new entry with the old one if the table is over its quota, or if the value is huge.
     if (facts.resolver_lacks_entry || facts.is_over_quota || write.value.size() > facts.limits.entry_bytes)

@@ -33,6 +33,8 @@ struct WriteFacts {
     /// The coordinator's own entry for the key, or nullptr if it has not been looked up.
     const FoundEntry* own = nullptr;
     bool is_over_quota = false;
+    /// This replica may have missed operations on a CRDT from which an operation can remove something.
+    bool may_lack_elements = false;
 
     // The remaining facts are gathered only while `own` is nullptr.
 
@@ -49,8 +51,8 @@ struct WriteFacts {
 struct WritePlan {
     enum class Action : std::uint8_t {
         look_up,            ///< A rule needs the entry. Look it up, and plan again.
-        look_up_if_cached,  ///< The same, but create the version without the entry if that would have to wait for the
-                            ///< disk.
+        look_up_if_cached,  ///< The same, but do without the entry if the lookup would have to wait for the disk.
+        catch_up,           ///< Merge the entries of the replicas that respond into this node's, and plan again.
         build_on_entry,     ///< No rule needs the entry, but the new version must be built on it.
         create_version,
         keep_entry,  ///< The entry is newer than the write, and is replicated in its place.

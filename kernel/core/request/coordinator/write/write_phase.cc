@@ -109,8 +109,8 @@ void WritePhase::conclude(const port::Turn& turn, Operation& op) {
                        "a write quorum counts exactly the replicas that acknowledged the write");
         replies_.send_written(turn, op);
         lifecycle_.answered(turn, op.id);
-    } else if (op.quorum.impossible({}) && !ops_.pauses_after_all(turn, op)) {
-        lifecycle_.refuse(turn, op.id, too_few(op, "accepted the write"));
+    } else if (op.quorum.impossible({})) {
+        lifecycle_.fail_round(turn, op, too_few(op, "accepted the write"));
     }
 }
 

@@ -45,8 +45,7 @@ Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::Served
     from = keys.within(std::move(from));
     const bool by_table = request.consistency.level == Level::table_default;
     const Consistency level = by_table ? table.table->read : request.consistency;
-    auto needs = table.placement->needs(level);
-    if (!needs) return needs.error();
+    if (const auto needs = table.placement->needs(level); !needs) return needs.error();
 
     op.call = port::Call::scan;
     op.ticket = request.ticket;
@@ -55,7 +54,6 @@ Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::Served
     op.deadline = request.deadline;
     op.strict = request.strict.value_or(table.table->owners_only);
     op.read_level = level;
-    op.read_needs = std::move(*needs);
     const port::Limits& limits = context_.limits;
     const std::uint32_t entries =
         request.limit == 0 ? limits.page_entries : std::min(request.limit, limits.page_entries);
@@ -147,7 +145,6 @@ void ScanCoordinator::begin_segment(const port::Turn& turn, const Operation& who
     op.call = port::Call::scan;
     op.strict = whole.strict;
     op.read_level = whole.read_level;
-    op.read_needs = whole.read_needs;
     op.began = turn.now.steady;
     op.waits.begin(turn.now.steady, Duration{0});
     // Once the page has results, further segments get an earlier deadline, so that the page is still sent in time.

@@ -35,8 +35,7 @@ void ScanCoordinator::read_segment(const port::Turn& turn, Operation& op) {
     op.asks.clear();
     auto needs = table->placement->needs(op.read_level, from.token);
     if (!needs) return lifecycle_.refuse(turn, op.id, needs.error());
-    op.read_needs = std::move(*needs);
-    choose_readers(context_, op, *table, tokens, from.token);
+    choose_readers(context_, op, *needs, *table, tokens, from.token);
     advance_segment(turn, op, {});
 }
 
@@ -55,9 +54,8 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, Operation& op, con
     if (op.quorum.enough()) return join_parts(turn, op);
     if (ops_.await_others(turn, op) || !op.quorum.impossible(candidate_datacentres(op, *table))) return;
     if (count_returned(context_, op)) return advance_segment(turn, op, last);
-    if (ops_.pauses_after_all(turn, op)) return;
-    lifecycle_.refuse(turn, op.id,
-                      last.detail.empty() ? too_few(op, "have complete data for the scanned range") : last);
+    lifecycle_.fail_round(turn, op,
+                          last.detail.empty() ? too_few(op, "have complete data for the scanned range") : last);
 }
 
 void ScanCoordinator::go_on_with_returned(const port::Turn& turn, Operation& op) {
