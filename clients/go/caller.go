@@ -23,7 +23,8 @@ const (
 	logPause   = time.Minute // the minimum interval between two log lines about a node
 
 	oldestAPI        = 11 // the API version of 0.15.0, the oldest release that this library supports
-	safeRetriesSince = 12 // the first API version in which a marked retry never replaces a newer value
+	safeRetriesSince = 12 // the first API version in which a marked retry never replaces a newer value, with the exception below
+	safeRemovesSince = 13 // Before this API version, a retried remove with a context could delete a newer value under last_write_wins.
 )
 
 // The table's name has the same field ID in every request, and so has the key in every single-key request.
@@ -276,10 +277,14 @@ func (c *caller) isSerial(table string) bool {
 
 // unsafe returns why a write that may have been applied must not be retried, or the empty string if a retry is safe.
 func (c *caller) unsafe(q *request) string {
+	since := int32(safeRetriesSince)
+	if q.call == "remove" && !q.overwrites {
+		since = safeRemovesSince
+	}
 	switch {
 	case c.isSerial(q.table): // A retry is safe in a serial table, which never applies a write twice.
-	case (q.overwrites || !q.operation && !c.keepsSiblings(q.table)) && c.hasNodeBefore(safeRetriesSince):
-		return "it was not retried, because nodes before 0.16.0 could let a retry overwrite a newer value"
+	case (q.overwrites || !q.operation && !c.keepsSiblings(q.table)) && c.hasNodeBefore(since):
+		return "it was not retried, because a node of an older release could let a retry overwrite a newer value"
 	}
 	return ""
 }

@@ -27,6 +27,7 @@ type dedicated struct {
 	node       *node
 	asked      []*node // the nodes that have failed since the last success
 	left       []*node // the nodes that moveOn has abandoned because they made no progress
+	behind     []*node // the nodes that were passed over since the last success, because they may not know the table yet
 	knownFirst bool
 	longest    time.Duration // the upper bound of the next pause
 	after      time.Duration // the delay before a retry that a node has asked for
@@ -134,8 +135,11 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 		if n == d.node {
 			d.longest = firstPause
 		}
-		d.node, d.asked = n, nil
+		d.node, d.asked, d.behind = n, nil, nil
 		return out, nil
+	}
+	if bad.isBehind && d.passesOver(n) {
+		bad.code, bad.reason = CodeUnavailable, ""
 	}
 	d.replace(nil, nil)
 	if d.node = nil; d.interruption(ctx) == nil { // A long poll that the application has cancelled does not count as a failure of the node.
@@ -146,6 +150,18 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 		d.asked, d.knownFirst, d.after = s.asked, s.knownFirst, bad.wait
 	}
 	return found{}, &Error{Code: bad.code, reason: bad.reason, Tries: []Try{{n.address, bad.why}}, kind: kindOf(bad.code, false), why: "the request failed"}
+}
+
+// passesOver reports whether to pass over a node that may not know the table yet. Each node is passed over only once, so that a dropped
+// table still ends the wait promptly.
+func (d *dedicated) passesOver(n *node) bool {
+	for _, one := range d.behind {
+		if one == n {
+			return false
+		}
+	}
+	d.behind = append(d.behind, n)
+	return true
 }
 
 // moveOn switches away from a node that responds but makes no progress. That node is avoided until all other nodes have also failed to make

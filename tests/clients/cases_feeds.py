@@ -9,7 +9,7 @@ from typing import Any
 
 from contract import CONSTANTS
 from scripted_node import Arrival, answer, cut, error, half, hang, in_turn, ring
-from scripted_waits import idle, page
+from scripted_waits import from_behind, idle, page
 from trial import Trial, case, expect
 
 
@@ -153,6 +153,22 @@ def feed_over_a_slow_connection(t: Trial) -> None:
     t.nodes[0].does(hello=[answer(after=0.8)], changes=[page("p1", {"a": "tea"}, caught_up=True)])
     t.ask("changes", since="p0", follow=False)
     expect(events(t, 2) == [("change", "a", "tea", "p1")], "the change was not delivered")
+
+
+@case(nodes=2)
+def feed_passes_over_a_node_that_is_behind(t: Trial) -> None:
+    """Each node is passed over once after each success. NOT_FOUND is final if the node is not behind, or says so a second time."""
+    behind = from_behind(t.nodes)
+    for ending, tries in (error("NOT_FOUND", "no table", epoch=9), 1), (behind, 3):
+        before = len(t.calls("changes"))
+        steps = in_turn(behind, page("p1", {"a": "1"}), behind, page("p2", {"a": "2"}), behind, page("p3", {"a": "3"}), ending)
+        for node in t.nodes:
+            node.does(changes=[steps])
+        t.ask("changes", since="p0")
+        expect([one[2] for one in events(t, 3)] == ["1", "2", "3"], "changes were lost")
+        expect(t.ask("next", fails="rejected")["code"] == CONSTANTS["ERROR_NOT_FOUND"], "the table is not reported as missing")
+        asked = [one.node.address for one in t.calls("changes")[before:]]
+        expect(asked[0] != asked[1] and len(asked) == 6 + tries, f"the requests went to {asked}")
 
 
 @case()

@@ -9,7 +9,7 @@ import time
 
 from scripted_node import Arrival, error, hang
 from scripted_serial import Serial
-from scripted_waits import waits_for
+from scripted_waits import from_behind, waits_for
 from trial import Trial, case, expect, until
 
 TTL = 15  # The TTL in seconds of a lock that must not be lost. It leaves a busy machine ten seconds for each renewal.
@@ -49,6 +49,19 @@ def lock_is_waited_for(t: Trial) -> None:
         table.serves(arrival)
     # The node refuses to hold long polls, so the library must poll.
     table.fates(get=[table.serves, error("NO_SPACE"), released, table.serves], wait_for_write=[error("OVERLOADED")])
+    expect(t.ask("lock", key="a", ttl_s=TTL, wait_ms=30_000) == table.values[b"a"].written, "another token")
+
+
+@case(nodes=2)
+def lock_waiter_passes_over_a_node_that_is_behind(t: Trial) -> None:
+    table, behind = Serial(t.nodes), from_behind(t.nodes)
+    table.store(b"a", b"of another")
+    waits = waits_for(lambda: len(table.values))
+
+    def released(arrival: Arrival) -> None:
+        table.values.clear()
+        waits(arrival)
+    table.fates(wait_for_write=[behind, released, waits])
     expect(t.ask("lock", key="a", ttl_s=TTL, wait_ms=30_000) == table.values[b"a"].written, "another token")
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from scripted_node import Arrival, answer, cut, error, hang
 from scripted_serial import Serial
-from scripted_waits import Watched, idle, page
+from scripted_waits import Watched, from_behind, idle, page
 from trial import Trial, case, expect, until
 
 
@@ -151,6 +151,24 @@ def watch_ends_with_a_permanent_error(t: Trial) -> None:
     table.fates(wait_for_write=[table.waits], get=[error("NOT_FOUND")])
     t.ask("watch", key="a")
     expect(t.ask("next", fails="rejected")["code"] == 11, "a dropped table is not reported as such")
+
+
+@case(nodes=2)
+def watch_passes_over_a_node_that_is_behind(t: Trial) -> None:
+    """Each node is passed over once after each success, so a table that all nodes deny still ends the watch."""
+    table, behind = Watched(t.nodes), from_behind(t.nodes)
+    t.ask("watch", key="a")
+    for state in "tea", "milk", "water":  # By the third time, a node has been passed over before.
+        def with_a_write(arrival: Arrival, state: str = state) -> None:
+            table.store("a", state)
+            table.waits(arrival)
+        table.fates(wait_for_write=[behind, with_a_write, table.waits])
+        table.wake()
+        while next_value(t) != state:
+            pass
+    table.fates(wait_for_write=[behind])
+    table.wake()
+    expect(t.ask("next", fails="rejected")["code"] == 11, "a table that all nodes deny is not reported as missing")
 
 
 @case()

@@ -55,7 +55,7 @@ def write_with_unknown_outcome(t: Trial) -> None:
 
 @case(nodes=2)
 def lost_write_is_retried_under_last_write_wins(t: Trial) -> None:
-    """Nodes from 0.16.0 on never let a marked retry replace a newer value, so a last_write_wins table is no exception to retries."""
+    """Current nodes never let a marked retry replace a newer value, so a last_write_wins table is no exception to retries."""
     for node in t.nodes:
         node.does(get=[answer(latest_wins=True)])
     t.ask("get", key="a")
@@ -68,6 +68,18 @@ def lost_write_is_retried_under_last_write_wins(t: Trial) -> None:
         first, second = (one.request["options"] for one in t.calls(call)[before:])
         expect(first["request_id"] == second["request_id"], f"the retry of {command} has another request ID")
         expect(second.get("repeated") and not first.get("repeated"), f"the retry of {command} is not the only marked attempt")
+
+
+@case(nodes=2)
+def lost_remove_is_not_retried_where_it_could_delete_a_later_write(t: Trial) -> None:
+    """That concerns a remove with a context in a last_write_wins table, at nodes of 0.16.0. Other writes are retried there."""
+    for table, command, fails in ("latest", "remove", "outcome_unknown"), ("latest", "put", None), ("siblings", "remove", None):
+        before, steps = len(t.calls(command)), in_turn(cut, answer())
+        for node in t.nodes:
+            node.does(hello=[answer(api_version=12)], get=[answer(latest_wins=table == "latest")], **{command: [steps]})
+        t.ask(command, table=table, key="a", value="new", fails=fails)
+        sent = len(t.calls(command)) - before
+        expect(sent == (1 if fails else 2), f"a {command} in the table {table} was sent {sent} times")
 
 
 @case(nodes=2)

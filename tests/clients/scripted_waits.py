@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from scripted_node import Arrival, Node, Step, answer, in_turn, value
+from scripted_node import Arrival, Node, Step, answer, error, in_turn, value
 
 
 def hold(arrival: Arrival, is_over: Callable[[], object] = lambda: False) -> bool:
@@ -38,6 +38,13 @@ def waits_for(state: Callable[[], object]) -> Step:
         changed = hold(arrival, lambda: arrival.request.get("mark") != mark())
         answer(mark=mark(), changed=changed)(arrival)
     return step
+
+
+def from_behind(nodes: list[Node]) -> Step:
+    """Returns the refusal of a node that has not heard of the table yet. Call this before the first request, because it raises the epoch."""
+    for node in nodes:
+        node.epoch = 9
+    return error("NOT_FOUND", "no table", epoch=8)
 
 
 class Watched:

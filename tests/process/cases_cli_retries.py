@@ -7,16 +7,21 @@ import socketserver
 import struct
 import threading
 import time
+import unittest
 
-from client import RingResponse, Store, constants
+from client import ChangesResponse, GetResponse, HelloResponse, PutIfResponse, PutResponse, RemoveResponse, RingResponse, Store, WaitResponse, constants
 from harness import Cli, OneNode, wait_until
 from rivals import new_id
-from stub_server import StubNode, refuse
+from stub_server import StubNode, achieved, refuse
 
 
 def read_frame(stream):
     head = stream.read(4)
     return head + stream.read(struct.unpack(">I", head)[0]) if len(head) == 4 else b""
+
+
+def drop(_):
+    """Makes a StubNode close the connection instead of responding."""
 
 
 class LossyProxy(socketserver.ThreadingTCPServer):
@@ -73,13 +78,25 @@ class LostResponses(OneNode):
         code, answer, sent = self.lossy("update", "-t", "seats", "sold", "--increment", "5")
         self.assertEqual((code, answer["value"], sent, self.value("seats", "sold")), (0, 5, 2, b"5"))
 
-    def test_in_an_eventually_consistent_table_only_a_blind_put_is_retried_and_only_if_the_table_keeps_siblings(self):
-        code, _, sent = self.lossy("put", "blind", "once", "--blind")
-        self.assertEqual((code, sent, self.value("default", "blind")), (0, 2, b"once"))
-        for words in (["put", "k", "v"], ["put", "new", "v", "--if-absent"], ["remove", "k"], ["put", "-t", "latest", "k", "v", "--blind"],
-                      ["update", "-t", "sums", "k", "--increment", "1"]):
-            code, answer, sent = self.lossy(*words)
-            self.assertEqual((code, len(answer["error"]["request_id"]), sent), (3, 32, 1), words)
+    def test_a_write_to_any_other_table_is_retried_and_applied_once(self):
+        for table in "default", "latest":
+            for words, left in ((["put", "k", "v", "--blind"], b"v"), (["put", "k", "w"], b"w"), (["remove", "k"], b""),
+                                (["put", "new", "v", "--if-absent"], b"v")):
+                code, answer, sent = self.lossy(*words, "-t", table)
+                self.assertEqual((code, sent, self.value(table, words[1])), (0, 2, left), answer)
+            code, _, sent = self.lossy("put", "-t", table, "k", "early", after_loss=lambda: self.cli("put", "-t", table, "k", "later"))
+            self.assertEqual((code, sent, self.value(table, "k")), (0, 2, b"later"))
+
+    def test_a_crdt_operation_is_not_retried(self):
+        code, answer, sent = self.lossy("update", "-t", "sums", "k", "--increment", "1")
+        self.assertEqual((code, len(answer["error"]["request_id"]), sent), (3, 32, 1))
+        self.assertIn("may or may not", answer["error"]["detail"])
+
+    def test_a_write_whose_node_dies_is_retried_at_the_next_node(self):
+        with StubNode(put=drop) as dying:
+            done = Cli(endpoints=dying.endpoint + "," + self.daemon.endpoint)("put", "moved", "v")
+        self.assertEqual((done.returncode, self.value("default", "moved")), (0, b"v"), done.stderr)
+        self.assertEqual([name for name, _ in dying.calls], ["hello", "put"])
 
     def test_settle_reports_the_outcome_of_a_write_that_never_got_a_response(self):
         began = time.time()
@@ -97,6 +114,42 @@ class LostResponses(OneNode):
         self.assertEqual(self.cli("put", "-t", "seats", "3A", "late", "--request-id", request_id).returncode, 6)
         self.assertEqual(self.cli("exists", "-t", "seats", "3A").returncode, 5)
         self.assertEqual(self.cli("settle", "3A", "--request-id", request_id).returncode, 1, "the table is not serial")
+
+
+def stub(api_version=constants.API_VERSION, epoch=1, **script):
+    hello = HelloResponse(status=1, api_version=api_version, epoch=epoch)
+    return StubNode(hello=lambda _: hello, ring=lambda _: RingResponse(status=1), **script)
+
+
+class Failover(unittest.TestCase):
+    def retried(self, words, api_version=constants.API_VERSION, latest_wins=False):
+        """Runs a write whose first node drops the connection. Returns the exit code and whether the second node got the write."""
+        done = dict(status=1, context=b"c", achieved=achieved())
+        with stub(put=drop, remove=drop, put_if=drop) as first, stub(
+                api_version, get=lambda _: GetResponse(latest_wins=latest_wins, **done), put=lambda _: PutResponse(**done),
+                remove=lambda _: RemoveResponse(found=False, **done), put_if=lambda _: PutIfResponse(stored=False, **done)) as second:
+            code = Cli(endpoints=first.endpoint + "," + second.endpoint)(*words).returncode
+        return code, any(name in ("put", "remove", "put_if") and request.options.repeated for name, request in second.calls)
+
+    def test_a_write_is_not_retried_at_an_older_node_that_could_let_it_replace_a_later_write(self):
+        put, blind, remove = ["put", "k", "v"], ["put", "k", "v", "--blind"], ["remove", "k", "--context", "Yw=="]
+        for words, api_version, latest_wins, is_safe in ((put, 11, False, False), (put, 12, True, True), (blind, 11, True, False), (blind, 11, False, True),
+                                                         (remove, 12, True, False), (remove, 12, False, True), (remove, 13, True, True)):
+            self.assertEqual(self.retried(words, api_version, latest_wins), (0, True) if is_safe else (3, False), (words, api_version, latest_wins))
+
+    def test_a_condition_that_fails_on_a_retry_leaves_the_outcome_unknown(self):
+        self.assertEqual(self.retried(["put", "k", "v", "--if-absent"]), (3, True))
+
+    def test_a_watch_or_a_feed_passes_over_a_node_that_has_not_heard_of_the_table(self):
+        no_table = refuse(constants.ERROR_NOT_FOUND, "no table", achieved=achieved(epoch=8))
+        served = dict(wait_for_write=lambda _: WaitResponse(status=1, mark=b"m"), get=lambda _: GetResponse(status=1, values=[], achieved=achieved()),
+                      changes=lambda _: ChangesResponse(status=1, position=b"p", changes=[], caught_up=True))
+        for words in ["watch", "k", "--count", "1"], ["follow", "t", "--until-caught-up"]:
+            for last, code in (served, 0), (dict.fromkeys(served, no_table), 5):
+                with stub(epoch=9, **dict.fromkeys(served, drop)) as dying, stub(epoch=8, **dict.fromkeys(served, no_table)) as behind, stub(
+                        epoch=9, **last) as third:
+                    done = Cli(endpoints=",".join(one.endpoint for one in (dying, behind, third)))(*words)
+                self.assertEqual(done.returncode, code, done.stderr)
 
 
 class RefusedHello(OneNode):

@@ -73,16 +73,16 @@ class ExitCodes(unittest.TestCase):
             done = Cli(endpoints="127.0.0.1:%d,%s" % (closed_port(), node.endpoint)).reaching("get", "k")
         self.assertEqual((done.returncode, done.stdout), (0, b"v"))
 
-    def test_a_read_that_breaks_goes_to_the_next_and_a_write_does_not(self):
+    def test_a_request_that_breaks_goes_to_the_next_node(self):
         healthy = dict(get=lambda _: GetResponse(status=1, values=[version(b"v")], context=b"", achieved=achieved()),
                        put=lambda _: PutResponse(status=1, context=b"", achieved=achieved()))
         with StubNode(get=lambda _: None, put=lambda _: None) as broken, StubNode(**healthy) as node:
             cli = Cli(endpoints=broken.endpoint + "," + node.endpoint)
             self.assertEqual(cli.reaching("get", "k").stdout, b"v")
-            done = cli("put", "k", "v")
-            self.assertEqual(done.returncode, 3)
-            self.assertIn(b"may or may not", done.stderr)
-            self.assertEqual([name for name, _ in node.calls if name != "hello"], ["get", "ring"], "it only asks whether the table is serial")
+            self.assertEqual(cli("put", "k", "v").returncode, 0)
+            self.assertEqual([name for name, _ in node.calls if name != "hello"], ["get", "ring", "put"], "a write needs no read")
+            first, retry = broken.calls[-1][1].options, node.calls[-1][1].options
+            self.assertEqual((retry.request_id, retry.repeated), (first.request_id, True))
 
     def test_nothing_is_asked_of_a_node_that_hangs_while_another_answers(self):
         healthy = dict(get=lambda _: GetResponse(status=1, values=[version(b"v")], context=b"", achieved=achieved()),

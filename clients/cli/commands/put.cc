@@ -142,7 +142,7 @@ Exit run(const Remove& remove, Session& session) {
     request.__set_key(remove.key);
     if (remove.context) request.__set_context(*remove.context);
     request.__set_options(remove.options);
-    const Resend resend = request.context.empty() ? Resend::if_serial : Resend::unless_latest_wins;
+    const Resend resend = request.context.empty() ? Resend::if_serial : Resend::as_remove;
     auto answer = write_with_retries(session, &thrift::AshlarClient::remove, std::move(request), resend);
     if (!answer) return session.fail(answer.failure());
     report("removed", remove.table, remove.key, *answer, session, "found", answer->found);

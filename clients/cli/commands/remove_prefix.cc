@@ -37,8 +37,8 @@ Result<Done> remove_listed(const PrefixRemoval& removal, const thrift::ScanEntry
     request.__set_key(entry.key);
     request.__set_context(entry.context);
     request.__set_options(removal.options);
-    const auto answer = write_with_retries(session, &thrift::AshlarClient::remove, request, Resend::unless_latest_wins,
-                                           retrying(asks_to_wait));
+    const auto answer =
+        write_with_retries(session, &thrift::AshlarClient::remove, request, Resend::as_remove, retrying(asks_to_wait));
     return answer ? Result<Done>(Done{}) : answer.failure();
 }
 

@@ -16,19 +16,20 @@ constexpr std::int64_t greeting_ms = 2000;
 constexpr std::int64_t grace_ms = 2000;
 
 /// Asks the node whether it has joined a cluster, with `status` on an admin port and `hello` on a client port.
-bool has_joined(const std::shared_ptr<client::Wire>& wire, bool is_admin) {
+bool has_joined(const std::shared_ptr<client::Wire>& wire, bool is_admin, client::MetNodes& met) {
     thrift::StatusResponse status;
     thrift::HelloResponse hello;
     is_admin ? thrift::AshlarAdminClient(wire).status(status, {})
              : thrift::AshlarClient(wire).hello(hello, default_request<thrift::HelloRequest>());
+    if (!is_admin) met.note(hello);
     return status.epoch != 0 || hello.epoch != 0;
 }
 
 /// Makes the first call on a connection. If `hello` fails, the node counts as unreachable. On an admin port, an error
 /// also shows that the node is alive, unless it has rejected the connection.
-bool greet(const std::shared_ptr<client::Wire>& wire, bool is_admin) {
+bool greet(const std::shared_ptr<client::Wire>& wire, bool is_admin, client::MetNodes& met) {
     try {
-        return has_joined(wire, is_admin);
+        return has_joined(wire, is_admin, met);
     } catch (const thrift::StoreError& refusal) {
         const std::int32_t code = refusal.error_code;
         if (!is_admin || code == client::api.ERROR_NOT_AUTHORIZED || code == client::api.ERROR_OVERLOADED)
@@ -76,22 +77,31 @@ ConnectionBase::ConnectionBase(Route route, bool is_admin) : route_(std::move(ro
         .connect_ms = std::min(route_.timeout_ms, route_.endpoints.size() > 1 ? greeting_ms : connect_ms)};
     // The short timeout also applies if a single host name turns out to resolve to several nodes.
     channel_.hasty_connect_ms = greeting_ms;
-    channel_.greet = [is_admin](const auto& wire) { return greet(wire, is_admin); };
+    channel_.greet = [is_admin, met = channel_.met](const auto& wire) { return greet(wire, is_admin, *met); };
     channel_.greets_only_node = false;
     if (!is_admin) channel_.hello = default_request<thrift::HelloRequest>();
 }
 
 void ConnectionBase::take_waiting() {
-    channel_.greet = [is_admin = is_admin_](const auto& wire) { return greet(wire, is_admin) || true; };
+    channel_.greet = [is_admin = is_admin_, met = channel_.met](const auto& wire) {
+        return greet(wire, is_admin, *met) || true;
+    };
+}
+
+void ConnectionBase::greet_every_node() {
+    if (!std::exchange(channel_.greets_only_node, true)) channel_.close();
 }
 
 void ConnectionBase::stay_in_cluster(std::string cluster_id) {
     channel_.greets_only_node = true;
-    channel_.greet = [cluster_id](const std::shared_ptr<client::Wire>& wire) {
+    channel_.greet = [cluster_id, met = channel_.met](const std::shared_ptr<client::Wire>& wire) {
         thrift::HelloResponse hello;
         thrift::AshlarClient(wire).hello(hello, default_request<thrift::HelloRequest>());
         if (hello.epoch == 0) throw Fault(Fault::Kind::unreachable, "has not joined a cluster yet");
-        if (hello.cluster_id == cluster_id) return true;
+        if (hello.cluster_id == cluster_id) {
+            met->note(hello);
+            return true;
+        }
         thrift::StoreError stranger;
         stranger.error_code = client::api.ERROR_CONFLICT;
         stranger.detail = "node " + hello.node + " belongs to cluster " + hello.cluster_id +
@@ -128,7 +138,7 @@ std::optional<Fault::Kind> ConnectionBase::probe(const Endpoint& node, bool as_a
     channel.keys = channel_.keys;
     channel.timeout = {greeting_ms};
     try {
-        channel.ask(Repeat::never, [&](const auto& wire) { return has_joined(wire, as_admin) || true; });
+        channel.ask(Repeat::never, [&](const auto& wire) { return has_joined(wire, as_admin, *channel.met) || true; });
         return std::nullopt;
     } catch (const Fault& fault) {
         return fault.kind;

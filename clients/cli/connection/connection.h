@@ -51,6 +51,8 @@ public:
     void take_waiting();
     /// From now on, fails instead of connecting to a node of any other cluster than this one.
     void stay_in_cluster(std::string cluster_id);
+    /// From now on, learns a node's API version before it sends it a call, even if there is only one node.
+    void greet_every_node();
     /// Makes the next call go to another node, if there is one.
     void move_on() { channel_.move_on(); }
     /// Exposes the channel, so that a watch or a change feed can copy its settings to a connection of its own.

@@ -10,15 +10,18 @@ namespace {
 
 using client::TableKind;
 
-/// Finds out how the table resolves conflicts, which decides if a retry is safe. Returns nothing on a transient error.
-std::optional<TableKind> look_up_kind(Session& session, const thrift::GetRequest& request, Resend resend) {
+/// Finds out whether the table is serial. It reads the key only if a retry at an older node depends on how the table
+/// resolves conflicts, because a write must not need a read quorum. Returns nothing on a transient error.
+std::optional<TableKind> look_up_kind(Session& session, const thrift::GetRequest& request,
+                                      const client::Retries& retries) {
     const auto after = [](const Failure& why) {
         return why.exit == Exit::unreachable || is_transient(why.error_code) ? std::nullopt
                                                                              : std::optional(TableKind::unknown);
     };
     const auto is_serial = is_serial_table(session, request.table);
     if (!is_serial) return after(is_serial.failure());
-    if (*is_serial || resend == Resend::if_serial) return *is_serial ? TableKind::serial : TableKind::unknown;
+    if (*is_serial) return TableKind::serial;
+    if (retries.resend == Resend::if_serial || retries.nodes_check_retry()) return TableKind::unknown;
     const auto read = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::get, request);
     if (!read) return after(read.failure());
     return read->latest_wins ? TableKind::latest_wins : TableKind::keeps_siblings;
@@ -45,8 +48,7 @@ Result<bool> is_serial_table(Session& session, const std::string& table) {
 }
 
 Result<Done> write_key(Session& session, const std::string& table, const std::string& key,
-                       thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
-                       const std::function<Result<Done>(const GoOn&)>& ask) {
+                       thrift::RequestOptions& options, Resend resend, const GoOn& otherwise, const WriteAsker& ask) {
     // A request ID that the user has supplied may have been sent before. It is marked as a retry only if it has a time,
     // because the nodes could otherwise never accept its first attempt.
     RequestId given;
@@ -62,13 +64,15 @@ Result<Done> write_key(Session& session, const std::string& table, const std::st
     read.__set_key(key);
     read.options.__set_timeout_ms(options.timeout_ms);
     read.__isset.options = true;
-    client::Retries retries{
-        .options = options, .resend = resend, .look_up = [&] { return look_up_kind(session, read, resend); }};
+    client::Retries retries{.options = options, .resend = resend, .met = session.data.channel().met.get()};
+    retries.look_up = [&] { return look_up_kind(session, read, retries); };
     Backoff backoff = interruptible_backoff();
-    const auto done = ask([&](const Fault& fault) {
+    const auto done = ask(retries, [&](const Fault& fault) {
         if (!retries.doubt && !fault.may_have_landed()) return otherwise && otherwise(fault);
         if (!retries.doubt)
             backoff.deadline = client::Clock::now() + std::chrono::milliseconds(session.data_route.timeout_ms);
+        if (!fault.is_unanswered()) session.data.move_on();
+        session.data.greet_every_node();
         return retries.go_on(fault, backoff);
     });
     if (done || !retries.doubt) return done;
@@ -85,6 +89,15 @@ Result<Done> write_key(Session& session, const std::string& table, const std::st
     out.sentence += "; to retry it as the same write, add --request-id " + out.request_id;
     if (is_serial) out.sentence += "; `ashlar settle` with this option tells whether the write was applied";
     return out;
+}
+
+void correct_for_retry(const thrift::PutIfRequest&, thrift::PutIfResponse& response) {
+    if (!response.stored) throw Fault(Fault::Kind::failed, "the key has changed, perhaps through the first attempt");
+}
+
+void correct_for_retry(const thrift::RemoveRequest& request, thrift::RemoveResponse& response) {
+    // A remove with a context can be applied a second time, and then finds nothing.
+    if (!request.context.empty()) response.found = true;
 }
 
 }  // namespace ashlar::cli

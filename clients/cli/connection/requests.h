@@ -18,12 +18,18 @@ Result<Done> each_page(Session& session, client::Pages& pages,
 /// Asks a node whether the table is serial. False also for a table that does not exist or that the user may not see.
 Result<bool> is_serial_table(Session& session, const std::string& table);
 
+using WriteAsker = std::function<Result<Done>(const client::Retries&, const GoOn&)>;
+
 /// Runs the write `ask` with a request ID, and retries it. While no attempt can have been applied, `otherwise` decides
 /// which failures to retry. Once an attempt has had an unknown outcome, retries continue for one more timeout period,
-/// provided that `resend` allows them for this kind of table.
+/// as far as the library's rules allow for `resend`.
 Result<Done> write_key(Session& session, const std::string& table, const std::string& key,
-                       thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
-                       const std::function<Result<Done>(const GoOn&)>& ask);
+                       thrift::RequestOptions& options, Resend resend, const GoOn& otherwise, const WriteAsker& ask);
+
+/// Corrects the response to a retry in a table that is not serial, where the retry may have found the first attempt's
+/// result. Throws a Fault if the response does not show whether the write was applied.
+void correct_for_retry(const thrift::PutIfRequest& request, thrift::PutIfResponse& response);
+void correct_for_retry(const thrift::RemoveRequest& request, thrift::RemoveResponse& response);
 
 /// Performs write_key() for a single call of the generated client.
 template <class Response, class Request>
@@ -31,11 +37,19 @@ Result<Response> write_with_retries(Session& session, void (thrift::AshlarClient
                                     Request request, Resend resend, const GoOn& otherwise = {}) {
     request.__isset.options = true;
     Result<Response> answer = Response();
-    const auto done =
-        write_key(session, request.table, request.key, request.options, resend, otherwise, [&](const GoOn& go_on) {
-            answer = session.data.ask(Repeat::never, call, request, go_on);
-            return answer ? Result<Done>(Done{}) : answer.failure();
-        });
+    const auto ask = [&](const client::Retries& retries, const GoOn& go_on) {
+        const auto attempt = [&](thrift::AshlarClient& node) {
+            retries.check_attempt();
+            Response out;
+            (node.*call)(out, request);
+            if constexpr (requires { correct_for_retry(request, out); })
+                if (retries.doubt && retries.kind != client::TableKind::serial) correct_for_retry(request, out);
+            return out;
+        };
+        answer = session.data.ask(Repeat::never, attempt, go_on);
+        return answer ? Result<Done>(Done{}) : answer.failure();
+    };
+    const auto done = write_key(session, request.table, request.key, request.options, resend, otherwise, ask);
     return done ? answer : done.failure();
 }
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <set>
 #include <utility>
 
 namespace ashlar::client {
@@ -21,18 +20,7 @@ std::string message_of(const Fault& fault) {
     return (fault.node.host.empty() ? "" : fault.node.text() + ": ") + fault.what();
 }
 
-/// Whether the node may only have failed to find the table because its cluster metadata is older than `epoch`.
-bool is_behind(const thrift::StoreError& refusal, std::int64_t epoch) {
-    return refusal.error_code == api.ERROR_NOT_FOUND && 0 < refusal.achieved.epoch && refusal.achieved.epoch < epoch;
-}
-
 }  // namespace
-
-void Pool::note_epoch(std::int64_t reported) {
-    std::int64_t known = epoch;
-    while (known < reported && !epoch.compare_exchange_weak(known, reported)) {
-    }
-}
 
 Pool::State& Pool::state() {
     State* old = state_.load();
@@ -111,6 +99,7 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
     const bool is_read = retries.resend == Resend::always;
     thrift::RequestOptions& options = retries.options = {};
     retries.kind = facts.kind;
+    retries.met = &pool.met();
     if (!is_read) options.__set_request_id(new_request_id());
     set_consistency(options, options_, is_read);
     // One attempt gets a quarter of the timeout. The node is given slightly less, so that its own timeout error can
@@ -121,27 +110,16 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
         const auto left = std::chrono::duration_cast<milliseconds>(backoff.deadline - Clock::now());
         const std::int64_t span_ms = std::min<std::int64_t>(share_ms, left.count());
         if (span_ms < 2) throw Fault(Fault::Kind::unreachable, "the timeout expired before the request could be sent");
-        // This is checked for each attempt, because a retry may have connected to an older node.
-        retries.nodes_check_retries = !pool.has_met_older_node;
-        if (retries.doubt && !retries.may_resend())
-            throw Fault(Fault::Kind::failed, "a node before 0.16.0 cannot retry this write safely");
+        retries.check_attempt();
         options.__set_timeout_ms(static_cast<std::int32_t>(std::max(span_ms - travel_ms, span_ms * 4 / 5)));
         wire->socket.timeout.deadline = backoff.deadline;
         thrift::AshlarClient client(wire);
         return attempt(client);
     };
-    // A node that is behind is passed over only once, so that a missing table still fails promptly.
-    std::set<std::string> behind;
-    const auto after_fault = [&](const Fault& fault) {
-        if (!is_behind(fault.refusal, pool.epoch) || !behind.insert(fault.node.text()).second)
-            return go_on(fault, retries);
-        channel_.move_on();
-        return true;
-    };
     try {
         channel_.timeout = {share_ms, backoff.deadline};
         const Repeat repeat = !is_read ? Repeat::never : is_optional() ? Repeat::if_unanswered : Repeat::elsewhere;
-        channel_.ask(repeat, once, after_fault);
+        channel_.ask(repeat, once, [&](const Fault& fault) { return go_on(fault, retries); });
     } catch (const Fault& fault) {
         // Later calls should start at another node only if this one did not answer. An error reply is no reason to
         // switch, because every node might reject this request.

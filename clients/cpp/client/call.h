@@ -37,7 +37,7 @@ public:
 
     ~Pool() { delete state_.load(); }
     State& state();
-    void note_epoch(std::int64_t reported);
+    MetNodes& met() const { return *prototype.met; }
 
     const std::string id = new_request_id();
     Channel prototype;
@@ -45,10 +45,6 @@ public:
     std::atomic<int> batch_max = 0, frame_bytes_max = 0;  ///< a node's limits; 0 before the first handshake
     /// The API version of 0.15.0, the oldest release that this library supports.
     static constexpr int oldest_api = 11;
-    /// From this API version on, a node never lets a marked retry replace a newer write.
-    static constexpr int checks_retries_since = 12;
-    std::atomic<bool> has_met_older_node = false;
-    std::atomic<std::int64_t> epoch = 0;  ///< The highest epoch that a node has reported.
     /// Limits the retries when all calls fail. A retry costs ten units, and a success earns one.
     static constexpr int budget_max = 10'000;
     std::atomic<int> budget = budget_max;
@@ -95,7 +91,7 @@ public:
             (client.*method)(out = {}, request);
             if constexpr (std::is_same_v<Response, thrift::GetResponse>)
                 if (is_partial(out)) throw partial_read();
-            if constexpr (requires { out.achieved.epoch; }) pool.note_epoch(out.achieved.epoch);
+            if constexpr (requires { out.achieved.epoch; }) pool.met().note_epoch(out.achieved.epoch);
             return out.status;
         });
         return out;

@@ -50,11 +50,15 @@ thrift::HelloRequest hello_of(const std::string& program) {
 }
 
 void Channel::ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on) {
+    std::set<std::string> behind;
     while (true) {
         try {
             return try_nodes(repeat, attempt);
         } catch (const Fault& fault) {
-            if (!go_on || !go_on(fault)) throw;
+            if (repeat != Repeat::answer && met->is_behind(fault) && behind.insert(fault.node.text()).second)
+                move_on();
+            else if (!go_on || !go_on(fault))
+                throw;
         }
     }
 }

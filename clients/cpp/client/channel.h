@@ -6,6 +6,7 @@
 #include <limits>
 #include <map>
 
+#include "client/met_nodes.h"
 #include "client/wire.h"
 
 namespace ashlar::client {
@@ -36,7 +37,8 @@ public:
     };
 
     /// Runs `attempt`, and fails over to the other nodes as far as `repeat` allows. If the call still fails, `go_on`
-    /// decides whether to start over. Once `go_on` returns false, the last Fault is thrown.
+    /// decides whether to start over. Once `go_on` returns false, the last Fault is thrown. A node that may not know
+    /// the table yet is passed over, but only once, so that a missing table still fails promptly.
     void ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on = {});
     /// Makes this node the next to be tried, and closes a connection to any other.
     void turn_to(const Place& place);
@@ -51,6 +53,8 @@ public:
 
     std::vector<Endpoint> endpoints;
     std::shared_ptr<const TlsKeys> keys;  ///< Null for plaintext.
+    /// Copies of a channel share this. It is up to `greet` to record each node's `hello` here.
+    std::shared_ptr<MetNodes> met = std::make_shared<MetNodes>();
     /// An optional handshake on each new connection, which ensures that no write is sent to a node that hangs. It
     /// returns false if the node has not joined a cluster; such a node is used only as a last resort.
     std::function<bool(const std::shared_ptr<Wire>&)> greet;

@@ -9,6 +9,10 @@ namespace ashlar::client {
 namespace {
 
 constexpr std::int64_t pause_max_ms = 2000;
+/// From this API version on, a node never lets a marked retry replace a newer write, with the exception below.
+constexpr std::int32_t safe_retries_since = 12;
+/// Before this API version, a retried remove with a context could delete a newer write under last-write-wins.
+constexpr std::int32_t safe_removes_since = 13;
 
 /// Returns a number from the kernel. A seeded generator would repeat itself, and its request IDs, in a forked child.
 std::uint64_t random_number() {
@@ -50,8 +54,17 @@ bool Backoff::wait(std::int64_t not_before_ms) {
 
 bool Retries::may_resend() const {
     if (resend == Resend::never || resend == Resend::always) return resend == Resend::always;
-    if (nodes_check_retries) return true;
-    return kind == TableKind::serial || (resend == Resend::unless_latest_wins && kind == TableKind::keeps_siblings);
+    return nodes_check_retry() || kind == TableKind::serial ||
+           (resend != Resend::if_serial && kind == TableKind::keeps_siblings);
+}
+
+bool Retries::nodes_check_retry() const {
+    return !met->has_node_before(resend == Resend::as_remove ? safe_removes_since : safe_retries_since);
+}
+
+void Retries::check_attempt() const {
+    if (doubt && !may_resend())
+        throw Fault(Fault::Kind::failed, "a node of an older release cannot retry this write safely");
 }
 
 bool Retries::go_on(const Fault& fault, Backoff& backoff) {

@@ -37,9 +37,8 @@ Store::Store(const std::string& nodes, const StoreOptions& options) : pool_(std:
             throw Fault(Fault::Kind::unreachable,
                         "the node's release is too old for this library, which needs 0.15.0 or later");
         pool.frame_bytes_max = hello.frame_bytes_max;
-        if (hello.api_version < Pool::checks_retries_since) pool.has_met_older_node = true;
         pool.batch_max = hello.batch_max;
-        pool.note_epoch(hello.epoch);
+        pool.met().note(hello);
         return hello.epoch != 0;
     };
 }

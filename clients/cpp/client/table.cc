@@ -117,7 +117,7 @@ bool remove_entry(Call& call, Entry& entry) {
     request.__set_context(entry.context);
     thrift::RemoveResponse answer;
     try {
-        answer = call.send(&Client::remove, request, Resend::unless_latest_wins);
+        answer = call.send(&Client::remove, request, Resend::as_remove);
     } catch (const Error& error) {
         if (!is_serial || error.code != api.ERROR_CONFLICT) throw;
         // An earlier attempt of this remove may have caused the conflict, so ask whether that attempt was applied.

@@ -172,7 +172,7 @@ class Batches {
         const reason = answer[how.reason]?.toString() || reasonOfOlderNode(answer[code], why, landed)
         failed.set(item, { item, code: answer[code], reason, why, unsure })
         wait = Math.max(wait, answer[how.after] ?? 0)
-        return PASSING.has(answer[code]) && !limit.givesUpAt(answer[code]) && !(unsure && this.caller.unsafe(this.kind.name, overwrites))
+        return PASSING.has(answer[code]) && !limit.givesUpAt(answer[code]) && !(unsure && this.caller.unsafe({ table: this.kind.name, overwrites }))
       })
       if (again.length < part.length) {
         // Some items succeeded, so the others may have failed only because the response was full. Retry them with a fresh timeout.

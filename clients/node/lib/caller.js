@@ -25,7 +25,8 @@ const BUDGET_BACK = 0.1 // the number of retries that each successful call adds 
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
 const OLDEST_API = 11 // the API version of 0.15.0, the oldest release that this library supports
-const SAFE_RETRIES_SINCE = 12 // the first API version in which a marked retry never replaces a newer value
+const SAFE_RETRIES_SINCE = 12 // the first API version in which a marked retry never replaces a newer value, with the exception below
+const SAFE_REMOVES_SINCE = 13 // Before this API version, a retried remove with a context could delete a newer value under last_write_wins.
 // The minimum time allowed for opening a long poll's connection. It is generous because, unlike in the pool, a connection that opens too
 // late is discarded.
 const DEDICATED_OPENING_MS = 2000
@@ -254,7 +255,7 @@ class Caller {
           throw fail(this.ring.misconfigured)
         }
         // The retry may have reached the first node of an older release that this client has met.
-        const unsafe = (unsure || request.repeated) && this.unsafe(request.table, request.overwrites, operation)
+        const unsafe = (unsure || request.repeated) && this.unsafe(request)
         if (unsafe) throw fail(unsafe)
         if (request.local && this.ring.remote.has(String(hello[api.HelloResponse.node]))) {
           throw new Refused({ code: CODES.UNAVAILABLE, why: 'the node is in another data centre', landed: false, afterMs: 0 })
@@ -323,6 +324,7 @@ class Caller {
         if (code === CODES.NOT_FOUND && (this.tables.made.get(request.table) ?? 0) > performance.now()) code = CODES.UNAVAILABLE
         // Each node is passed over only once, so that a missing table still fails promptly.
         isBehind = code === CODES.NOT_FOUND && !!bad.epoch && bad.epoch < this.ring.epoch && tries.every(one => one.node !== node.address)
+        if (isBehind && dedicated?.passesOver(node)) code = CODES.UNAVAILABLE
         tries.push({ node: node.address, why: bad.why })
         unsure ||= write && sent > 0 && bad.landed
         if (this.options.onCall) this.#reportAttempt(request, node, tries.length, began, code, sent)
@@ -347,7 +349,7 @@ class Caller {
         if (!this.#owners(request)) throw fail('no node is certain to recognise a retry of this CRDT operation')
         only = node
       }
-      const unsafe = unsure && this.unsafe(request.table, request.overwrites, operation)
+      const unsafe = unsure && this.unsafe(request)
       if (unsafe) throw fail(unsafe)
       moved = false
       // A table's rate limit would also apply at any other node, so keep retrying at this one for a quarter of the remaining time.
@@ -378,12 +380,11 @@ class Caller {
 
   /**
    * Returns why a write that may have been applied must not be retried, or undefined if a retry is safe.
-   * @param {string} table
-   * @param {boolean | undefined} overwrites
-   * @param {boolean} [operation] whether the write is a CRDT operation, which replaces no value
+   * @param {Pick<Request, 'table' | 'overwrites' | 'operation'> & { call?: string }} write
    */
-  unsafe(table, overwrites, operation) {
-    return this.tables.unsafe(table, overwrites, !operation && this.hasNodeBefore(SAFE_RETRIES_SINCE))
+  unsafe({ call, table, overwrites, operation }) {
+    const since = call === 'remove' && !overwrites ? SAFE_REMOVES_SINCE : SAFE_RETRIES_SINCE
+    return this.tables.unsafe(table, overwrites, !operation && this.hasNodeBefore(since)) // A CRDT operation replaces no value.
   }
 
   /**

@@ -28,6 +28,11 @@ class Dedicated {
    */
   #left = new Set()
   /**
+   * The addresses that were passed over since the last success, because they may not know the table yet.
+   * @type {Set<string>}
+   */
+  #behind = new Set()
+  /**
    * The node that answered the last request. Later requests go there too, because a long poll resumes from a token (its mark) that only the
    * issuing node understands.
    * @type {Node | undefined}
@@ -87,6 +92,18 @@ class Dedicated {
     if (this.node === node) this.#longest = FIRST_PAUSE_MS
     this.node = node
     this.asked.clear()
+    this.#behind.clear()
+  }
+
+  /**
+   * Returns whether to pass over a node that may not know the table yet. Each node is passed over only once, so that a dropped table still
+   * ends the wait promptly.
+   * @param {Node} node
+   */
+  passesOver(node) {
+    if (this.#behind.has(node.address)) return false
+    this.#behind.add(node.address)
+    return true
   }
 
   /** @param {Node} node @param {number} afterMs the pause that the node has asked for */

@@ -77,7 +77,7 @@ class Tables {
     if (this.serial.has(table)) return undefined // A retry is safe in a serial table, which never applies a write twice.
     // A causal context protects later writes only in a table that is known to keep siblings.
     if (!hasOlderNode || (!overwrites && this.latestWins.get(table) === false)) return undefined
-    return 'it was not retried, because nodes before 0.16.0 could let a retry overwrite a newer value'
+    return 'it was not retried, because a node of an older release could let a retry overwrite a newer value'
   }
 }
 

@@ -35,7 +35,8 @@ TOO_LATE = "the timeout expired before the request could be sent"
 PARTIAL_READ = b"no replica of the key is reachable, and only a replica can return a CRDT or report that a key does not exist"
 TAIL = 0.1            # seconds that the client waits beyond the timeout that it sends to the node, so that the response can arrive
 OLDEST_API = 11       # the API version of 0.15.0, the oldest release that this library supports
-REPEATED_SINCE = 12   # the first API version in which a marked retry never replaces a newer write, in any kind of table
+REPEATED_SINCE = 12   # the first API version in which a marked retry never replaces a newer write, with the exception below
+REMOVES_SINCE = 13    # Before this API version, a retried remove with a context could delete a newer write in a last_write_wins table.
 HELLO = (codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
          + codec.flag(api.HELLO_REQUEST_OMIT_NEWEST_VALUE, True))
 REPEATED = codec.flag(api.REQUEST_OPTIONS_REPEATED, True)
@@ -369,7 +370,7 @@ class Core(Nodes):
             return "the node rejected the request"
         if request.landed and request.kind == OPERATION and (key is None or self.ring.place(key) is None):
             return "the response was lost, and no node is certain to recognise a retry of this CRDT operation"
-        if request.landed and request.rid and (risk := self.risk_of_retry(request.table, request.kind)):
+        if request.landed and request.rid and (risk := self.risk_of_retry(request.table, request.kind, request.name == b"remove")):
             return f"it was not retried, because {risk} a retry could overwrite a newer value"
         if self.closed:
             return "the store was closed during the call"
@@ -377,14 +378,15 @@ class Core(Nodes):
             return "timed out waiting for a response" if code < 0 else "no attempt succeeded before the timeout"
         return ""
 
-    def risk_of_retry(self, table: str, kind: int) -> str:
+    def risk_of_retry(self, table: str, kind: int, is_remove: bool = False) -> str:
         """Returns the circumstance that forbids retrying a write which may have been applied, or an empty string if there is none."""
         if table in self.serial:  # A serial table never applies a write twice.
             return ""
         # A causal context protects later writes only in a table that is known to keep siblings.
         relies_on_id = kind == OVERWRITE or kind == WRITE and self.latest_wins.get(table, True)
-        if relies_on_id and self.has_node_before(REPEATED_SINCE, self.ring.nodes or self.ring.seeds):
-            return "at nodes before 0.16.0"
+        since = REMOVES_SINCE if is_remove and kind == WRITE else REPEATED_SINCE
+        if relies_on_id and self.has_node_before(since, self.ring.nodes or self.ring.seeds):
+            return "at a node of an older release"
         return ""
 
     def spend_retry(self) -> str:

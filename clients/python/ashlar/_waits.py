@@ -54,6 +54,7 @@ class LongPolls:
         self.node, self.failures, self.retry_after, self.quiet_until = "", 0, 0.0, 0.0
         self.tried: Set[str] = set()
         self.left: Set[str] = set()
+        self.behind: Set[str] = set()  # the nodes that were passed over since the last success, because they may not know the table yet
         # A long poll is abandoned if its response is this many seconds overdue, or at the timeout if that comes first.
         self.grace = self.least_grace = math.inf
 
@@ -74,6 +75,7 @@ class LongPolls:
             return None
         self.failures, self.grace = 0, max(self.least_grace, 2 * (core.clock() - request.began - request.wait))
         self.tried.clear()
+        self.behind.clear()
         core.answered(self.node)
         if NEXT_WRITE in good:
             yield Wait(good[NEXT_WRITE], request.wait)
@@ -136,6 +138,9 @@ class LongPolls:
         if code == NOT_FOUND and core.new_tables.get(request.table, 0.0) > request.began:
             code = UNAVAILABLE
         core.report(request, self.failures + 1, code)
+        if code == NOT_FOUND and core.is_behind(bad) and node not in self.behind:
+            self.behind.add(node)  # Each node is passed over only once, so that a dropped table still ends the wait promptly.
+            code = UNAVAILABLE
         if good is None:
             self.retry_after = (bad or {}).get(api.STORE_ERROR_RETRY_AFTER_MS, 0) / 1000
             raise core.failure("the call failed", code, "", [(node, sentence)], bad)

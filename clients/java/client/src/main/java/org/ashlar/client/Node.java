@@ -30,7 +30,7 @@ final class Node {
     final String name;
     final Health health;
     volatile boolean hasLeft;
-    volatile boolean ignoresRetryMarks;
+    volatile int apiVersion = Api.API_VERSION; // A node counts as current until its first handshake.
     volatile int maxEntryBytes; // 0 until the first handshake
     private final Client client;
     private final String certifiedHost;
@@ -184,7 +184,7 @@ final class Node {
                 throw new AttemptFailure(AttemptFailure.Kind.BROKEN, "the node has not joined a cluster yet");
             }
             connection.hello = reply.result();
-            ignoresRetryMarks = connection.hello.apiVersion() < TableKinds.CHECKS_RETRIES_SINCE;
+            apiVersion = connection.hello.apiVersion();
             maxEntryBytes = connection.hello.maxEntryBytes();
             health.recordHandshake();
             isReady = true;

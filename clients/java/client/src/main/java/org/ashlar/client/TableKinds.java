@@ -10,8 +10,10 @@ final class TableKinds {
     /** How long writes skip the read of the causal context after that read was denied. */
     private static final long UNREADABLE_TIME = 60 * Time.SECOND;
 
-    /** The first API version in which a node never lets a marked retry replace a newer write. */
-    static final int CHECKS_RETRIES_SINCE = 12;
+    /** The first API version in which a node never lets a marked retry replace a newer write, with the exception below. */
+    private static final int CHECKS_RETRIES_SINCE = 12;
+    /** Before this API version, a retried remove with a context could delete a newer write in a last_write_wins table. */
+    private static final int CHECKS_REMOVES_SINCE = 13;
 
     private final Map<String, Boolean> lastWriteWins = new ConcurrentHashMap<>(); // It has each table that has been read.
     private final Set<String> serial = ConcurrentHashMap.newKeySet();
@@ -82,7 +84,8 @@ final class TableKinds {
         }
         // A causal context protects later writes only in a table that is known to keep siblings.
         boolean reliesOnNodes = write.overwrites || !write.isCrdtOperation && lastWriteWins.getOrDefault(write.table, true);
-        return reliesOnNodes && ring.anyNode(node -> node.ignoresRetryMarks)
-                ? "it was not retried, because at a node before 0.16.0 a retry could overwrite a newer value" : null;
+        int since = write.method == Method.REMOVE && !write.overwrites ? CHECKS_REMOVES_SINCE : CHECKS_RETRIES_SINCE;
+        return reliesOnNodes && ring.anyNode(node -> node.apiVersion < since)
+                ? "it was not retried, because at a node of an older release a retry could overwrite a newer value" : null;
     }
 }
