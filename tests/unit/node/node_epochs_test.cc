@@ -101,6 +101,27 @@ TEST(NodeEpochs, ARequestGoesOnWithoutAReplicaThatStaysInAnotherEpoch) {
     EXPECT_EQ(cluster.at(2).node->ring().epoch.value, 1u);
 }
 
+TEST(NodeEpochs, AScanWaitsForAReplicaInAnotherEpochOnlyIfItNeedsThatReplica) {
+    TestCluster cluster(3);
+    ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
+    make_table_unheard(cluster, "extra");
+    port::Request scan;
+    scan.call = port::Call::scan;
+    for (const std::uint32_t node : {2u, 3u}) {
+        const Answer page = cluster.call(node, scan);
+        ASSERT_TRUE(page.ok()) << page.value();
+        EXPECT_EQ(page.items.size(), 1u);
+    }
+    scan.consistency = all;
+    scan.deadline = cluster.at(2).now.steady + seconds(10);
+    const port::Ticket ticket = cluster.at(2).send(scan);
+    cluster.run(seconds(1));
+    ASSERT_FALSE(cluster.at(2).take(ticket)) << "it must not fail while node 1 is in another epoch";
+    cluster.let_go();
+    cluster.run(seconds(2));
+    EXPECT_TRUE(cluster.at(2).take(ticket).value().ok());
+}
+
 TEST(NodeEpochs, AWriteFailsAtItsDeadlineIfItsReplicasNeverLearnTheNewEpoch) {
     TestCluster cluster(3);
     make_table_unheard(cluster, "extra");

@@ -180,6 +180,13 @@ TEST(Scanning, APageEndsBeforeWhatNobodyCanGive) {
     }
 }
 
+TEST(Scanning, FallbackNodesAreNeitherAskedNorReportedAsAvailable) {
+    TestCluster cluster(spread());
+    cluster.lose({1, 2, 3});  // These own the first eighth.
+    EXPECT_EQ(cluster.call(4, scan_order()).value(),
+              "refused: too few replicas of the key are up: 2 required, 0 of 3 available");
+}
+
 TEST(Scanning, WaitsForMemoryAndTooManyAreRefused) {
     port::Limits limits;
     limits.scan_bytes = 1;  // one scan is always admitted

@@ -52,7 +52,6 @@ Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::Served
     op.key.assign(request.prefix.empty() ? request.from_key : request.prefix);  // Only the slow log uses the key.
     op.began = turn.now.steady;
     op.deadline = request.deadline;
-    op.strict = request.strict.value_or(table.table->owners_only);
     op.read_level = level;
     const port::Limits& limits = context_.limits;
     const std::uint32_t entries =
@@ -143,7 +142,7 @@ void ScanCoordinator::begin_segment(const port::Turn& turn, const Operation& who
     const base::SlotId id = op.id;
     const ScanPlan& plan = plan_of(whole);
     op.call = port::Call::scan;
-    op.strict = whole.strict;
+    op.strict = true;  // A fallback node never has all entries of a range.
     op.read_level = whole.read_level;
     op.began = turn.now.steady;
     op.waits.begin(turn.now.steady, Duration{0});
