@@ -23,6 +23,8 @@ const { connect } = require('./lib/store.js')
  */
 
 const DAY_MS = 86_400_000
+/** A longer lifetime is cut to this, so that the TTL stays below the limit of about 100 years. */
+const LONGEST_LIFE_MS = 80 * 365 * DAY_MS
 /** How much longer than the session its end marker lives, so that it also outlasts the write of a request that is in progress. */
 const MARGIN_MS = 120_000
 /** The lifetime of the end marker for a session that seems to be missing, and whose own lifetime is therefore unknown. */
@@ -97,9 +99,8 @@ function sessionStore(session, options = {}) {
    * @param {any} cookie the cookie as parsed from JSON
    */
   function lifeOf(cookie) {
-    if (typeof cookie?.originalMaxAge === 'number') return cookie.originalMaxAge
-    const left = Date.parse(cookie?.expires) - Date.now()
-    return Number.isNaN(left) ? ttlMs : left
+    const life = typeof cookie?.originalMaxAge === 'number' ? cookie.originalMaxAge : Date.parse(cookie?.expires) - Date.now()
+    return Math.min(Number.isNaN(life) ? ttlMs : life, LONGEST_LIFE_MS)
   }
 
   /** @param {string} id @param {number} [touchMs] @returns {Promise<any>} */

@@ -57,6 +57,10 @@ with app.test_request_context(headers={"Cookie": "session=" + sys.argv[1]}):
             self.request(ann)
         self.assertEqual(self.life_of(ann), 600)
 
+    def test_a_configured_lifetime_beyond_the_longest_ttl_is_cut_to_80_years(self):
+        with mock.patch.dict(self.app.config, PERMANENT_SESSION_LIFETIME=99_999_999_999):
+            self.assertEqual(self.life_of(self.visitor(add="name")), 1.25 * 80 * 365 * 86400)
+
     def test_a_session_made_permanent_by_a_concurrent_request_stays_permanent_after_a_slow_request(self):
         ann = self.visitor(add="name")
         self.assertNotIn("Expires", ann["set"])

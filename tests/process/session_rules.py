@@ -296,6 +296,17 @@ class OwnLifetime:
         self.assertEqual(self.request(ann)["name"], "x")
         self.assertEqual(self.life_of(ann), 600)
 
+    def test_a_lifetime_beyond_the_longest_ttl_is_cut_to_80_years(self):
+        ann = self.visitor(add="name")
+        self.request(ann, life=99_999_999_999)
+        self.assertEqual(self.life_of(ann), 1.25 * 80 * 365 * 86400)
+        self.table.save(self.stored(ann), ttl=600)
+        self.assertEqual(self.request(ann)["name"], "x")
+        self.assertGreater(self.stored(ann).expires.year, 2100)
+        other = self.client(ann)
+        self.request(ann, end=True)
+        self.assertEqual(self.request(other), {})
+
     def test_an_expiry_time_in_the_past_ends_the_session(self):
         ann = self.visitor(add="name")
         other = self.client(ann)

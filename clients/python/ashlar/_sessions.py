@@ -24,6 +24,7 @@ from .errors import NO_SPACE, AshlarError
 Values = Dict[str, Any]
 MARGIN = 120    # seconds by which an end marker outlives its session, so that it outlasts the write of a request in progress
 BLIND_MARKER_TTL = 86400  # the TTL of the end marker for a session that seems to be missing, and whose lifetime is therefore unknown
+LONGEST_LIFE = 80 * 365 * 86400  # A longer lifetime is cut to this, so that the TTL stays below the limit of about 100 years.
 NAME_MAX = 250  # the longest session ID that is looked up, in characters
 OVERTAKEN = (*CROWDED, api.REASON_OUTCOME_UNKNOWN)  # the reasons for which a save fails if many others have been written since its read
 SAVES = 20      # the number of attempts of such a save
@@ -35,8 +36,12 @@ class Life(NamedTuple):
     """The lifetime of a session. A sliding session, whose lifetime restarts with each request, is stored with a TTL that is 25% longer, so
     that most requests need not extend it."""
 
-    seconds: float
+    requested: float
     slides: bool
+
+    @property
+    def seconds(self) -> float:
+        return min(self.requested, LONGEST_LIFE)
 
     @property
     def ttl(self) -> int:

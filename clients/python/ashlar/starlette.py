@@ -80,8 +80,8 @@ class SessionMiddleware:
         if store is not None and not isinstance(store, aio.Store):
             raise Rejected("the store of SessionMiddleware must come from ashlar.aio.connect()")
         self._life = _sessions.Life(max_age or ttl, rolling)
-        if not 0 < self._life.seconds < math.inf:
-            raise Rejected(f"a session would last {self._life.seconds} s: max_age and ttl must be positive numbers of seconds")
+        if not 0 < self._life.requested < math.inf:
+            raise Rejected(f"a session would last {self._life.requested} s: max_age and ttl must be positive numbers of seconds")
         codec = with_compression((lambda record: json.dumps(record, separators=(",", ":")).encode(), lambda data: dict(json.loads(data))))
         store = store or aio.connect()
         opened = store.table(table, codec, joined)

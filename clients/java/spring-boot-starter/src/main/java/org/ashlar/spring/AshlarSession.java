@@ -22,8 +22,8 @@ import org.springframework.util.ClassUtils;
 
 /** One request's view of a session. Its changes are stored by {@link AshlarSessionRepository#save}. */
 public final class AshlarSession implements Session {
-    /** A longer timeout means that the session never expires. This keeps the arithmetic on times from overflowing. */
-    private static final Duration MAX_TIMEOUT = Duration.ofDays(100 * 365);
+    /** A longer timeout means that the session never expires. This keeps its TTL below the limit of about 100 years. */
+    private static final Duration MAX_TIMEOUT = Duration.ofDays(80 * 365);
     private static final Duration NEVER = Duration.ofSeconds(-1);
     private static final Set<String> PRINCIPAL_ATTRIBUTES = Set.of(FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME, "SPRING_SECURITY_CONTEXT");
 

@@ -198,7 +198,7 @@ class SessionTest {
 
     @Test
     void aSessionWithoutATimeoutNeverExpiresAndNeitherDoesItsIndexEntry() {
-        for (Duration timeout : List.of(Duration.ofSeconds(-1), Duration.ofSeconds(Long.MAX_VALUE))) {
+        for (Duration timeout : List.of(Duration.ofSeconds(-1), Duration.ofDays(99 * 365), Duration.ofSeconds(Long.MAX_VALUE))) {
             String id = sessions.request(sessions.create(Map.of(Sessions.USER, "ann")), session -> session.setMaxInactiveInterval(timeout));
             assertThat(stored(id).expires()).isEmpty();
             assertThat(indexEntries(id).get(0).expires()).isEmpty();
