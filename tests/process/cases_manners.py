@@ -1,5 +1,6 @@
 """Tests how the CLI handles what users type: empty values, numbers, mistyped commands, synonyms and Ctrl-C."""
 
+import contextlib
 import fcntl
 import json
 import os
@@ -205,9 +206,17 @@ class CommandNames(WithCrdtTable):
                                "node remove n4": "cluster plan --leave", "node list": "ashlar status", "truncate t": "table drop",
                                "table truncate t": "table drop", "keys": "scan --keys-only", "keys *": "scan --keys-only", "expire k 60": "--ttl",
                                "get k --consistency one": "did you mean --level?", "get k --host db1": "did you mean --endpoints?",
-                               "backup create --to s3://bucket/shop": "--to-command", "backup list --from gs://bucket": "--list-command"}.items():
+                               "backup create --to s3://bucket/shop": "--to-command", "backup list --from gs://bucket": "--list-command",
+                               "backup create --to store:shop": "--to-command", "backup list --from store:shop/a": "./store:shop/a"}.items():
             with self.subTest(typed):
                 self.assert_usage_error(*typed.split(), saying=[instead])
+
+    def test_a_local_backup_directory_may_have_a_colon_in_its_name(self):
+        os.mkdir(self.workspace.file("old:shop"))
+        for place in "./store:shop", "old:shop":
+            with self.subTest(place), contextlib.chdir(self.workspace.file("")):
+                self.ok("backup", "create", "--to", place)
+                self.assertTrue(os.listdir(place))
 
     def test_a_consistency_level_may_be_written_in_any_case(self):
         for line in "put level 1 --level QUORUM", "get level --level One", "table create levels --read ONE --write ALL", "cluster simulate --nodes 3 --level ALL":

@@ -1,6 +1,18 @@
 #include "backup/place_options.h"
 
+#include <filesystem>
+
 namespace ashlar::cli::backup {
+namespace {
+
+/// Whether the name has the form REMOTE:PATH of rclone, rsync and scp, and no local directory begins like that.
+bool is_remote(const std::string& name) {
+    const std::string first = name.substr(0, name.find('/'));
+    std::error_code unknown;
+    return first.find(':') != std::string::npos && !std::filesystem::is_directory(first, unknown);
+}
+
+}  // namespace
 
 Verb& verb(Verb& ashlar, const std::string& name, const std::string& about) {
     Verb& all = ashlar.verb("backup", "Back up and restore tables");
@@ -13,9 +25,13 @@ void needs_place(Verb& verb, const BackupPlace& place, const std::string& needed
         const bool commands = !(place.write + place.read + place.list + place.remove).empty();
         if (!place.directory.empty() && commands)
             return misused("specify either a backup directory or storage commands, not both");
+        const std::string store_advice = std::string(", not a directory. To keep backups in an object store, use ") +
+                                         named + " with a program such as rclone or aws: see ashlar backup --help";
         if (place.directory.find("://") != std::string::npos)
-            return misused(place.directory + " is a URL, not a directory. To keep backups in an object store, use " +
-                           named + " with a program such as rclone or aws: see ashlar backup --help");
+            return misused(place.directory + " is a URL" + store_advice);
+        if (is_remote(place.directory))
+            return misused(place.directory + " looks like a remote location" + store_advice +
+                           ". For a directory with this name, write ./" + place.directory);
         if (place.directory.empty() && needed.empty())
             return misused(std::string("specify where the backups are stored: a directory, or ") + named);
         return std::nullopt;
