@@ -48,6 +48,9 @@ class Service(unittest.TestCase):
         self.ok(". /root/source/env && ashlar put -t orders first tea")
         self.eventually('[ "$(ashlar get -t orders first)" = tea ]')
 
+        # A failback saves values in the working directory, so that must be writable within the unit's sandbox.
+        self.ok(f"nsenter --target {self.state('MainPID')} --mount --root --wd touch saved && test -e /var/lib/ashlar-mirror/saved")
+
         self.ok(f"systemctl kill --signal KILL {UNIT}")
         self.ok(". /root/source/env && ashlar put -t orders second milk")
         self.eventually('[ "$(ashlar get -t orders second)" = milk ]')
