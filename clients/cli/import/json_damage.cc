@@ -50,6 +50,13 @@ std::size_t after_separators(Lines& lines, std::size_t at) {
     return at + std::min(text.find_first_not_of(" \t\r,"), text.size());
 }
 
+/// Moves `at` to the next character that is not white space, and returns it. Returns 0 if there is none in sight.
+char next_sign(Lines& lines, std::size_t& at) {
+    for (; at < lines.peek_bytes_max() && at < lines.ahead(at + 1).size(); ++at)
+        if (const char c = lines.ahead(at + 1)[at]; !is_among(c, json_blanks)) return c;
+    return 0;
+}
+
 /// Follows the objects at the current position. Returns their size if the text after them shows that they are nested in
 /// something else, and otherwise 0.
 std::size_t nested_bytes(Lines& lines, bool follows_comma) {
@@ -253,6 +260,20 @@ JsonDoubt skip_damaged_json(Lines& lines, const JsonPlace& place) {
     const JsonDoubt doubt{0, lines.offset() + further.possible_bytes(), further.is_indented() ? place.indent : none};
     lines.take(further.certain_bytes());
     return doubt;
+}
+
+std::size_t enclosed_bytes(Lines& lines, const JsonPlace& place) {
+    for (std::size_t at = 0; next_sign(lines, at) != 0;) {
+        const JsonExtent value = peek_json_value(lines, at);
+        if (!value.is_complete) break;
+        at += value.bytes;
+        const char after = next_sign(lines, at);
+        const std::size_t end = at++;
+        // The array of the records ends with a bracket too, but nothing encloses that one.
+        if (after == ']' && (!place.in_array || is_among(next_sign(lines, at), ",}]\""))) return end;
+        if (after != ',') break;
+    }
+    return 0;
 }
 
 }  // namespace ashlar::cli::import

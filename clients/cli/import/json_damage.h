@@ -40,6 +40,10 @@ struct JsonDoubt {
 /// Consumes the damaged record at the current position, but not its last line break.
 JsonDoubt skip_damaged_json(Lines& lines, const JsonPlace& place);
 
+/// Follows the comma-separated values at the current position, over any number of lines. Returns their size if a
+/// closing bracket after them shows that they are nested in something else, and otherwise 0.
+std::size_t enclosed_bytes(Lines& lines, const JsonPlace& place);
+
 /// Removes the white space at both ends.
 std::string_view json_trimmed(std::string_view text);
 

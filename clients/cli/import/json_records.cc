@@ -117,6 +117,7 @@ bool JsonRecords::ends_within_object() {
 /// `extent` is what was scanned of the value, and is empty for text outside an array that does not begin with a brace.
 Found JsonRecords::refuse_damaged(const JsonExtent& extent) {
     const std::uint64_t line = lines_.number();
+    follows_damage_ = true;
     Found out = extent.is_complete ? refuse("not valid JSON", "unexpected text after the end of the value")
                 : extent.bytes > 0 ? record_in(lines_.ahead().substr(0, extent.bytes))
                                    : record_in(lines_.peek_line(0));
@@ -136,18 +137,27 @@ Found JsonRecords::refuse_damaged(const JsonExtent& extent) {
     return out;
 }
 
+/// Whether the intact value that comes next may be part of an earlier damaged record.
+bool JsonRecords::is_doubtful() {
+    if (lines_.number() == doubt_.line || lines_.offset() < doubt_.end_offset || place_.indent > doubt_.indent)
+        return true;
+    // Without indentation, only the text after an object can show that it is nested.
+    const std::size_t bytes = follows_damage_ ? enclosed_bytes(lines_, place_) : 0;
+    doubt_.end_offset = lines_.offset() + bytes;
+    follows_damage_ = bytes != 0;
+    return follows_damage_;
+}
+
 Found JsonRecords::read_value() {
     const std::uint64_t line = lines_.number();
-    const bool is_doubtful =
-        line == doubt_.line || lines_.offset() < doubt_.end_offset || place_.indent > doubt_.indent;
     const JsonExtent extent =
         place_.in_array || lines_.ahead().front() == '{' ? peek_json_value(lines_, 0) : JsonExtent{};
     const bool is_whole = extent.is_complete && !ends_too_early(lines_, extent.bytes, place_);
     is_among_objects_ = is_among_objects_ || (awaits_bracket_ && lines_.ahead().front() == '{');
     is_cut_ = is_cut_ || (is_among_objects_ && !extent.is_complete && ends_within_object());
-    Found out = !is_whole     ? refuse_damaged(extent)
-                : is_doubtful ? refuse("object that may be part of an earlier malformed record")
-                              : record_in(lines_.ahead().substr(0, extent.bytes));
+    Found out = !is_whole       ? refuse_damaged(extent)
+                : is_doubtful() ? refuse("object that may be part of an earlier malformed record")
+                                : record_in(lines_.ahead().substr(0, extent.bytes));
     place_.shares_line = true;
     is_first_on_line_ = false;
     if (!is_whole) return out;

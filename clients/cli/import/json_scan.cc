@@ -65,6 +65,8 @@ void JsonScan::consume_char(char c) {
         return;
     }
     if (in_word_) {
+        // The word must not hide the beginning of a value, whose end would then close the wrong bracket.
+        if (c == '{' || c == '[') state_ = State::broken;
         if (!is_blank(c) && c != ',' && c != '}' && c != ']') return;
         in_word_ = false;
         end_value();

@@ -101,6 +101,8 @@ boost::json::value random_object(std::mt19937& chance, const std::string& key) {
     const boost::json::object nested{{"id", "nested"}};
     if (chance() % 3 == 0) out["inner"] = nested;
     if (chance() % 3 == 0) out["list"] = boost::json::array{nested, nested, nested};
+    const boost::json::array row{nested, 7, nested};
+    if (chance() % 6 == 0) out["grid"] = boost::json::array(2, row);
     if (chance() % 2 == 0) out["n"] = 7;
     return out;
 }
@@ -133,6 +135,8 @@ TEST(DamagedInput, EveryJsonRecordIsReadExactlyOrRefusedWithItsLine) {
         {"indented objects", "", "\n", "\n", 2},
         {"an indented array", "[\n  ", ",\n  ", "\n]\n", 2, 2},
         {"an array with joined braces", "[", ", ", "]\n", 2, 0, false, false},
+        {"unindented objects", "", "\n", "\n", 0, 0, false, false},
+        {"an unindented array", "[\n", ",\n", "\n]\n", 0, 0, false, false},
     };
     for (const JsonLayout& layout : layouts) {
         for (unsigned seed = 0; seed < damaged_input_seeds && !HasFailure(); ++seed) {
