@@ -507,8 +507,8 @@ struct MultiGetItem {
   9: optional i32 retry_after_ms
   10: optional string reason
   /**
-   * With RequestOptions.follower, if the key has no value but still has a tombstone: the time of the latest tombstone, in
-   * microseconds since 1970 UTC. Since API_VERSION 12.
+   * With RequestOptions.follower, the time of the key's latest tombstone, in microseconds since 1970 UTC. Since
+   * API_VERSION 12, which reports it only if the key has no value.
    */
   11: optional i64 removed_us
   /** As in GetResponse. */
@@ -529,6 +529,8 @@ struct MirrorState {
   6: i32 lost_nodes
   /** How often the cluster has recovered from a lost majority. */
   7: i32 recoveries
+  /** The cluster knows that no node was force-removed or replaced since the table's promotion. Since API_VERSION 13. */
+  8: optional bool has_lost_no_nodes
 }
 struct MultiGetResponse {
   1: i32 status

@@ -16,7 +16,7 @@ from cases_mirror import into, is_following
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
 from followers import Background, Cable, Churn, cli_of, exported, ok
-from harness import ASHLAR, closed_port, wait_until
+from harness import ASHLAR, PATIENCE_S, closed_port, wait_until
 
 
 class Plans(TwoSites):
@@ -222,6 +222,32 @@ class BusyTable(Plans):
                 self.assertIn("0 written, 0 removed, 0 needed no change, 1 skipped",
                               self.apply(option, "changed", "-e", Overtaken(self, self.east).endpoint, code=6))
                 self.assertEqual(exported(self.source, table), {})
+
+    def test_a_removal_that_read_the_key_before_the_plan_wrote_it_still_takes_effect(self):
+        self.start()
+        self.run_all(self.source, "default", "put k bad", "put other bad")
+        self.run_all(self.target, "default", "put k rescued", "put other good")
+        self.plan("default")
+        source = self.source
+        context = json.loads(ok(source, "get", "k", "--json"))["context"]
+
+        class Outlasted(Cable):
+            """Completes the removal just before the request that follows the plan's write."""
+            has_written = has_removed = False
+
+            def copy(self, sender, sink):
+                def receive(size):
+                    piece = sender.recv(size)
+                    if self.has_written and b"multi_get" in piece and not self.has_removed:
+                        self.has_removed = True
+                        ok(source, "remove", "k", "--context", context)
+                    self.has_written = self.has_written or b"rescued" in piece
+                    return piece
+                super().copy(types.SimpleNamespace(recv=receive), sink)
+        said = self.apply("--take", "changed", "-e", Outlasted(self, self.east).endpoint, code=6)
+        self.assertIn("skipped\tk\tchanged", said)
+        self.assertIn("1 written, 0 removed, 0 needed no change, 1 skipped", said)
+        self.assertEqual(self.values(self.source, "default"), {"other": "good"})
 
     def test_a_full_table_gets_its_removals_and_smaller_values_first(self):
         self.start()
@@ -449,7 +475,7 @@ class PurgedFailback(Plans):
 class DamagedFailback(Plans):
     long = True
 
-    def test_a_failback_keeps_the_keys_of_a_node_that_the_promoted_site_has_lost(self):
+    def test_a_failback_keeps_the_keys_of_a_node_that_joined_the_promoted_site_and_was_lost(self):
         self.east = self.workspace.daemon("east", cluster__name="east").start()
         cluster = Cluster(self.workspace, name="west", **QUICK).start()
         self.west = cluster.daemons[0]
@@ -462,10 +488,18 @@ class DamagedFailback(Plans):
         ok(self.source, "table", "demote", "t")
         self.reverse()
         purges_begin = time.monotonic() + 62  # Before then, the time alone shows that no tombstone has been purged.
-        cluster.daemons[2].kill()
-        shutil.rmtree(cluster.daemons[2].data)
-        cluster.daemons[2].start()
-        time.sleep(purges_begin - time.monotonic())
+        newcomer = cluster.newcomer("n4", cluster__join="manual", **QUICK).start()
+        wait_until("n4", lambda: "n4" in json.loads(ok(self.source, "cluster", "status", "--json"))["waiting"])
+        change = json.loads(ok(self.source, "cluster", "plan", "--join", "n4", "--leave", "n3", "--json"))
+        ok(self.source, "cluster", "commit", change["plan"])
+        wait_until("the rebalancing", lambda: not json.loads(ok(self.source, "cluster", "status", "--json"))["plan"], 4 * PATIENCE_S)
+        with cluster.store(0) as store:
+            state = store.multi_get(MultiGetRequest(table="t", keys=[], options=RequestOptions(follower=True))).mirror
+        self.assertTrue(state.has_lost_no_nodes, "a node that leaves in order hands its data over")
+        newcomer.kill()
+        shutil.rmtree(newcomer.data)
+        newcomer.start()
+        time.sleep(max(0, purges_begin - time.monotonic()))
         wait_until("the replacement", lambda: self.source("export", "-t", "t").returncode == 0)
         self.assertEqual(list(self.plan("t")), ["missing"])
         self.assertEqual(list(kinds_in(self.mirror("t", code=6))), ["missing"])

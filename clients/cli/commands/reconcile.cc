@@ -171,7 +171,7 @@ Result<Done> apply_plan(const ReconcileApply& wanted, const mirror::PlanEnd& pla
         });
         if (auto done = read ? flush() : read.failure(); !done) return done;
     }
-    return Done{};
+    return repair.yield_to_removals(link, host.now());
 }
 
 Exit run(const ReconcileApply& wanted, Session& session) {

@@ -23,14 +23,12 @@ struct MirrorsSeen {
     std::vector<mirror::Record> records;  ///< Excludes records from before an earlier promotion.
     std::vector<std::string> keys;        ///< The keys of all records, including the outdated ones.
     mirror::TableState state;
-    std::vector<std::string> nodes;
     bool is_serial = false;
 };
 
 Result<MirrorsSeen> look_at_mirrors(Session& session, mirror::RemoteRecords& store, const std::string& name) {
     // Make sure that both ports lead to one cluster. Removing another cluster's mirror records would promote its table.
-    const std::vector<std::string> nodes = ring_nodes(session);
-    if (const TableFacts facts = table_facts(session, name, nodes); !facts.told)
+    if (const TableFacts facts = table_facts(session, name, ring_nodes(session)); !facts.told)
         return failed("the client port (--endpoints) does not respond, or belongs to another cluster than --admin");
     mirror::RemoteTable table(session, name, {});
     auto known = table.greet();
@@ -39,7 +37,7 @@ Result<MirrorsSeen> look_at_mirrors(Session& session, mirror::RemoteRecords& sto
     const auto entries = reading ? store.read() : reading.failure();
     const auto records = entries ? mirror::parse_records(*entries) : entries.failure();
     if (!records) return records.failure();
-    MirrorsSeen out{{}, {}, reading->state, nodes, table.kind == client::TableKind::serial};
+    MirrorsSeen out{{}, {}, reading->state, table.kind == client::TableKind::serial};
     for (const mirror::Record& record : *records) {
         out.keys.push_back(record.key());
         if (record.target == table.id && !record.is_void(out.state)) out.records.push_back(record);
@@ -71,8 +69,7 @@ void outwait_older_mirrors(Session& session, const std::vector<mirror::Record>& 
 /// Replaces the mirrors' records with a promotion note. If that fails, they stay, and a failback uses them instead.
 void leave_note(Session& session, mirror::RemoteRecords& store, const MirrorsSeen& seen) {
     if (seen.records.empty()) return;
-    mirror::Record note = mirror::promotion_note(seen.records, seen.state);
-    note.fork->nodes = seen.nodes;
+    const mirror::Record note = mirror::promotion_note(seen.records, seen.state);
     mirror::RemoteRecords notes(session, note.table);
     const auto earlier = notes.read();
     if (!earlier) return;

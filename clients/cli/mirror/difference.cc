@@ -80,8 +80,7 @@ bool is_target_later(const Entry& source, const Entry& target, const Baseline& b
 Difference without_trace_at_source(Change at_target, const Baseline& baseline) {
     if (at_target == Change::yes && baseline.fork->target_us != 0)
         return {Kind::lost_write, "the copy got the value after the tables parted, and the table has no trace of it"};
-    const bool is_purge_likely = !baseline.fork || (baseline.has_kept_nodes &&
-                                                    baseline.source_clock_us >= baseline.synced_us + shortest_grace_us);
+    const bool is_purge_likely = !baseline.fork || baseline.source_clock_us >= baseline.synced_us + shortest_grace_us;
     if (at_target == Change::no && baseline.is_source_complete && is_purge_likely)
         return {Kind::removed, "the table once had the value, and has purged the tombstone of its removal"};
     return {Kind::missing, "the table has either lost the key, or removed it and purged the tombstone"};
@@ -102,8 +101,8 @@ Difference without_value_at_target(const Entry& source, const Entry& target, con
     // A touch leaves the write time alone, and a copy that has expired without that touch looks like a removal.
     if (at_source == Change::no && !has_expiry(source) && is_target_later(source, target, baseline))
         return {Kind::lost_removal, "the table's value is older than the removal that the copy has"};
-    if (baseline.is_source_complete && target.removed_us != 0 && has_expiry(source))
-        return {Kind::added, "the table has extended the TTL of a value that has expired in the copy"};
+    if (baseline.is_source_complete && target.removed_us != 0)
+        return {Kind::added, "the table has lost nothing, so its value has outlived the copy's removal or expiry"};
     return {Kind::undecidable,
             "the key was removed or has expired in the copy, and the table may have changed it later"};
 }

@@ -69,7 +69,6 @@ struct Fork {
     bool is_lossless = false;  ///< The target stopped taking writes before `target_us`, so the source has all of them.
     bool is_failback = false;  ///< The source is the table that was promoted, and has not lost its majority since.
     bool is_replaced = false;  ///< The target was a copy of another table, from whose backup the source may stem.
-    std::vector<std::string> nodes = {};  ///< The members of the promoted table's cluster at the promotion, if known.
 };
 
 /// What is known about the common past of the two tables. By default, the target is an earlier state of the source.
@@ -81,12 +80,11 @@ struct Baseline {
     std::int64_t synced_us = 0;
     std::optional<Fork> fork = {};    ///< Set if the target has taken writes of its own.
     bool is_target_complete = false;  ///< The target is not known to have lost any of those writes.
-    bool is_source_complete = true;   ///< A key of which the source has no trace was removed, and not lost.
+    bool is_source_complete = true;   ///< There is evidence that the source has lost nothing.
     bool has_merged = false;          ///< The source's sets and maps have been given the elements of the target's.
     bool is_for_plan = false;         ///< An operator may remove the keys that count as new. A mirror only copies them.
     std::int64_t source_clock_us = 0;
-    std::int64_t skew_us = 0;     ///< How far the target's clock is ahead of the source's.
-    bool has_kept_nodes = false;  ///< All of Fork::nodes are still members. A node that loses its disk gets a new ID.
+    std::int64_t skew_us = 0;  ///< How far the target's clock is ahead of the source's.
 };
 
 /// Classifies a key whose values differ.

@@ -351,6 +351,7 @@ private:
                     for (const DifferingKey& key : batch) steps.push_back(step_for(key));
                     return repair.apply(link_, std::move(steps), needs_room);
                 });
+        if (auto done = findings ? repair.yield_to_removals(link_, link_.host.now()) : Done{}; !done) return done;
         const auto copied = static_cast<std::size_t>(repair.written + repair.removed);
         link_.host.remark("copied " + counted(copied, "key") + " back to the source");
         has_merged_ = before.offers_merge;

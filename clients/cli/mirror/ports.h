@@ -20,7 +20,7 @@ struct Entry : thrift::ScanEntry {
     Entry() = default;
     Entry(const thrift::ScanEntry& entry) : ScanEntry(entry) {}
 
-    std::int64_t removed_us = 0;  ///< The time of the key's tombstone, if Table::read() has reported one.
+    std::int64_t removed_us = 0;  ///< The time of the key's latest tombstone, if Table::read() has reported one.
 };
 
 using TableState = thrift::MirrorState;
@@ -75,7 +75,6 @@ public:
     std::string prefix;  ///< Limits list() to the keys that begin with it.
     client::TableKind kind = client::TableKind::unknown;
     std::size_t batch_max = 1;
-    std::vector<std::string> nodes;  ///< The IDs of the cluster's members, if the table is a promoted source.
 };
 
 /// Divides items into batches that are small enough for one call to the table.

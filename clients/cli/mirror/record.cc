@@ -55,7 +55,6 @@ void each_member(auto& record, const auto& visit) {
     visit("fork_lossless", record.fork->is_lossless);
     visit("fork_failback", record.fork->is_failback);
     visit("fork_replaced", record.fork->is_replaced);
-    visit("fork_nodes", record.fork->nodes);
 }
 
 /// Numbers are limited to a range in which no calculation with them can overflow.
@@ -125,15 +124,10 @@ bool has_lost_data(const Record& record, const TableState& source) {
 Baseline baseline_of(const Record& record, const Link& link) {
     const Progress& progress = record.progress;
     const bool is_intact = !progress.is_incomplete && !progress.is_repairing;
-    if (const auto& fork = record.fork; fork && progress.is_forked) {
-        Baseline out{fork->source_us, fork, is_intact && fork->source_us != 0,
-                     fork->is_failback && !has_lost_data(record, link.state(Side::source))};
-        const auto is_member = [&link](const std::string& id) {
-            return std::ranges::count(link.source.nodes, id) != 0;
-        };
-        out.has_kept_nodes = !fork->nodes.empty() && std::ranges::all_of(fork->nodes, is_member);
-        return out;
-    }
+    const TableState& source = link.state(Side::source);
+    if (const auto& fork = record.fork; fork && progress.is_forked)
+        return {fork->source_us, fork, is_intact && fork->source_us != 0,
+                fork->is_failback && source.has_lost_no_nodes && !has_lost_data(record, source)};
     if (progress.synced_us == 0) return {progress.started_us - link.skew_us(), {}, false, false};
     const std::int64_t synced_us =
         progress.source_synced_us != 0 ? progress.source_synced_us : progress.synced_us - link.skew_us();
@@ -185,9 +179,10 @@ Result<Done> check_same_link(const std::vector<Record>& records, const Record& o
         // since.
         if (!is_same_target && record.is_void(target) && target.term != 0) continue;
         const std::string name = escape(own.table);
-        const std::string steps = target.is_target
-                                      ? "`ashlar table promote " + name + "` and `ashlar table demote " + name + "`"
-                                      : forget_command(own.table);
+        const std::string steps =
+            target.is_target
+                ? "`ashlar table promote " + name + "` and `ashlar table demote " + name + "`"
+                : "`ashlar remove " + name + "/ --prefix --yes -t " + std::string(kit::mirror_records_table) + "`";
         return needs_operator(
             "the target table " + name +
             (is_same_target ? " is a mirror of another table, or its source was dropped and created again"
@@ -197,10 +192,6 @@ Result<Done> check_same_link(const std::vector<Record>& records, const Record& o
             "and offer to rescue what is newer");
     }
     return Done{};
-}
-
-std::string forget_command(const std::string& table) {
-    return "`ashlar remove " + escape(table) + "/ --prefix --yes -t " + std::string(kit::mirror_records_table) + "`";
 }
 
 }  // namespace ashlar::cli::mirror

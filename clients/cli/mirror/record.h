@@ -95,7 +95,5 @@ Result<std::vector<Record>> read_records(Link& link, Side side, RecordStore& sto
 std::optional<std::int64_t> lag_us_of(const std::vector<Record>& records, const TableState& target);
 /// Fails if the records show that the target mirrors another source, or has since been dropped and recreated.
 Result<Done> check_same_link(const std::vector<Record>& records, const Record& own, const TableState& target);
-/// Returns the command that makes a cluster of any version forget that a table is a mirror.
-std::string forget_command(const std::string& table);
 
 }  // namespace ashlar::cli::mirror

@@ -65,10 +65,6 @@ Result<Done> RemoteTable::identify() {
     return Done{};
 }
 
-Failure RemoteTable::replaced() const {
-    return needs_operator("table " + escape(name) + " was dropped and created again, or replaced by another");
-}
-
 Result<thrift::MultiGetResponse> RemoteTable::multi_get(std::vector<std::string> keys) {
     thrift::MultiGetRequest request;
     request.__set_table(name);
@@ -81,7 +77,8 @@ Result<thrift::MultiGetResponse> RemoteTable::multi_get(std::vector<std::string>
         return failed("the node returned a different number of keys than requested");
     if (!answer->__isset.mirror)
         return failed("the node is too old for a mirror: upgrade it to version 0.15.0 or later");
-    if (table_id_in(answer->mirror) != table_id_) return replaced();
+    if (table_id_in(answer->mirror) != table_id_)
+        return needs_operator("table " + escape(name) + " was dropped and created again, or replaced by another");
     return answer;
 }
 

@@ -31,7 +31,6 @@ public:
 
 private:
     Result<thrift::MultiGetResponse> multi_get(std::vector<std::string> keys);
-    Failure replaced() const;
 
     std::string cluster_id_;
     std::string last_request_id_;  ///< A write with this ID is a retry.

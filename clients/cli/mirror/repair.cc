@@ -1,6 +1,6 @@
 #include "mirror/repair.h"
 
-#include <deque>
+#include <algorithm>
 #include <variant>
 
 #include "mirror/crdts.h"
@@ -8,6 +8,9 @@
 
 namespace ashlar::cli::mirror {
 namespace {
+
+/// How long a removal may take from reading a key to writing its tombstone.
+constexpr std::chrono::seconds removal_duration(1);
 
 std::uint64_t dated_hash_of(const Entry& entry) {
     std::uint64_t out = hash_of(entry.values);
@@ -41,11 +44,12 @@ std::variant<std::monostate, Skip, Entry> write_for(const Link& link, Entry want
     return wanted;
 }
 
+void skip(Repair& repair, const std::string& key, Skip why) {
+    ++repair.skipped;
+    repair.on_skipped(key, why);
+}
+
 Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repair) {
-    const auto skip = [&repair](const std::string& key, Skip why) {
-        ++repair.skipped;
-        repair.on_skipped(key, why);
-    };
     std::vector<std::string> keys;
     for (const Step& step : steps) keys.push_back(step.wanted.key);
     const auto found = link.read(Side::source, keys);
@@ -60,9 +64,9 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
         if (std::holds_alternative<std::monostate>(write)) {
             ++repair.unchanged;
         } else if (dated_hash_of(now) != steps[i].seen_hash || tombstone_us(now) > steps[i].seen_removed_us) {
-            skip(keys[i], Skip::changed);
+            skip(repair, keys[i], Skip::changed);
         } else if (const Skip* why = std::get_if<Skip>(&write)) {
-            skip(keys[i], *why);
+            skip(repair, keys[i], *why);
         } else {
             open.push_back(&writes.emplace_back(std::get<Entry>(std::move(write))));
             writes.back().only_adds = merges;
@@ -72,6 +76,7 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
     if (writes.empty()) return Done{};
     if (auto saved = link.host.save(replaced); !saved) return saved;
     if (auto sent = write_persistently(link, nullptr, open); !sent) return sent;
+    std::vector<Entry> stored;
     for (const Write& write : writes) {
         // The retry of a conditional write is refused if its first attempt was applied. Of several siblings, only the
         // first is written conditionally.
@@ -79,12 +84,17 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
             const auto after = link.read(Side::source, {&write.key, 1});
             if (!after) return after.failure();
             if (!is_mirrored(write.values, after->front().values)) {
-                skip(write.key, Skip::changed);
+                skip(repair, write.key, Skip::changed);
                 continue;
             }
         }
         ++(write.values.empty() ? repair.removed : repair.written);
+        // A CRDT has tombstones of its own.
+        if (!write.values.empty() && crdt_kind(write.values.front()).empty()) stored.push_back(write);
     }
+    if (link.source.kind == client::TableKind::keeps_siblings && !stored.empty())
+        repair.recent.emplace_back(link.host.now(), std::move(stored));
+    if (auto done = repair.yield_to_removals(link, link.host.now() - removal_duration); !done) return done;
     // Grow the batches quickly until the table is overloaded, and from then on slowly and with pauses.
     const bool was_overloaded = std::ranges::any_of(writes, &Write::was_overloaded);
     const std::size_t size = repair.batch_keys;
@@ -111,6 +121,28 @@ Result<Done> Repair::apply(Link& link, std::vector<Step> steps, bool needs_room)
         const auto batch = left.first(std::min({left.size(), batch_keys, link.source.batch_max}));
         left = left.subspan(batch.size());
         if (auto done = repair_batch(link, batch, *this); !done) return done;
+    }
+    return Done{};
+}
+
+Result<Done> Repair::yield_to_removals(Link& link, Time until) {
+    for (; !recent.empty() && recent.front().first <= until; recent.pop_front()) {
+        const auto& [time, stored] = recent.front();
+        if (const std::int64_t left_us = microseconds_between(link.host.now(), time + removal_duration); left_us > 0)
+            link.host.pause(left_us / 1000);
+        std::vector<std::string> keys;
+        for (const Entry& entry : stored) keys.push_back(entry.key);
+        const auto found = link.read(Side::source, keys);
+        if (!found) return found.failure();
+        for (std::size_t i = 0; i < stored.size(); ++i) {
+            Write removal((*found)[i]);
+            // The write has replaced every tombstone that was read before it.
+            if (removal.values.empty() || removal.removed_us == 0) continue;
+            --written;
+            skip(*this, removal.key, Skip::changed);
+            if (!is_mirrored(stored[i].values, std::exchange(removal.values, {}))) continue;
+            if (auto sent = write_persistently(link, nullptr, {&removal}); !sent) return sent;
+        }
     }
     return Done{};
 }

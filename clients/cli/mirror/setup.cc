@@ -20,25 +20,17 @@ Result<Done> identify_table(Link& link, Side side, RemoteTable& table) {
     });
 }
 
-Result<std::vector<std::string>> members_at(Link& link, Side side, Session& session) {
-    const auto ring =
-        link.persist(side, [&] { return session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring); });
-    if (!ring) return ring.failure();
-    std::vector<std::string> out;
-    for (const auto& member : ring->members) out.push_back(member.node);
-    return out;
-}
-
 /// Fetches a table's settings from the admin port, and waits if the nodes are at their connection limit.
 TableFacts patient_facts(Link& link, Side side, RemoteTable& table) {
     Session& session = table.session;
-    const auto nodes = members_at(link, side, session);
+    const auto ring =
+        link.persist(side, [&] { return session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring); });
     const auto done =
-        nodes ? make_contact(link, side, session.admin, &thrift::AshlarAdminClient::status) : nodes.failure();
-    if (done) return table_facts(session, table.name, *nodes);
-    TableFacts unknown;
-    unknown.why_not = done.failure().sentence;
-    return unknown;
+        ring ? make_contact(link, side, session.admin, &thrift::AshlarAdminClient::status) : ring.failure();
+    if (!done) return TableFacts{false, done.failure().sentence, {}, {}};
+    std::vector<std::string> nodes;
+    for (const auto& member : ring->members) nodes.push_back(member.node);
+    return table_facts(session, table.name, nodes);
 }
 
 /// Looks up the ID of a table in the target cluster, and leaves the ID empty if the table does not exist.
@@ -97,13 +89,7 @@ Result<Done> create_like_source(Remotes& remotes, Link& link) {
 }
 
 Result<Done> open_source(Remotes& remotes, Link& link) {
-    RemoteTable& table = remotes.source;
-    if (auto opened = open_table(link, Side::source, table); !opened) return opened;
-    if (link.state(Side::source).term != 0) {
-        const auto nodes = members_at(link, Side::source, table.session);
-        if (!nodes) return nodes.failure();
-        table.nodes = *nodes;
-    }
+    if (auto opened = open_table(link, Side::source, remotes.source); !opened) return opened;
     return link.persist(Side::source, [&remotes] { return remotes.feed.open(); });
 }
 

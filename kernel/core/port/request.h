@@ -116,6 +116,7 @@ struct MirrorState {
     std::uint32_t term = 0;
     std::uint32_t lost_nodes = 0;
     std::uint32_t recoveries = 0;
+    bool has_lost_no_nodes = false;
 };
 
 struct Request {

@@ -139,6 +139,7 @@ void fill(const port::Reply& reply, thrift::MultiGetResponse& out) {
     out.mirror.term = small(reply.mirror->term);
     out.mirror.lost_nodes = small(reply.mirror->lost_nodes);
     out.mirror.recoveries = small(reply.mirror->recoveries);
+    out.mirror.__set_has_lost_no_nodes(reply.mirror->has_lost_no_nodes);
 }
 void fill(const port::Reply& reply, thrift::MultiPutResponse& out) {
     out.items.resize(reply.items.size());

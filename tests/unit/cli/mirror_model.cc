@@ -272,13 +272,13 @@ std::string World::run_failback() {
     pause_mirror();
     const Record first_mirror = *stored_record();
     target_.state.clock_us = ++now_us_;
-    Record note = promotion_note({first_mirror}, target_.state);
-    note.fork->nodes = {"kept"};
+    const Record note = promotion_note({first_mirror}, target_.state);
 
     std::swap(source_, target_);
     source_.state.is_target = false;
     target_.state.is_target = source_.state.is_promoted = true;
     source_.state.term = 1;
+    source_.state.has_lost_no_nodes = true;
     source_.skew_us = below(30 * second_us);
     record_.reset();
     log_.clear();

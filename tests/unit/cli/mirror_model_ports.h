@@ -193,7 +193,6 @@ public:
         name = "t";
         kind = world_.kind_;
         batch_max = 5;
-        nodes = {"kept"};
     }
 
     void try_another_node() override {}

@@ -88,7 +88,7 @@ TEST(MirrorRecord, KeepsEveryStoredMemberAndOmitsThoseWithoutAValue) {
         "may_replace":true,"lost_nodes":10,"source_synced_us":11,"forked":true,"settling":true,"repairing":true,
         "upstream_term":12,"upstream_lag_us":13,"upstream_unknown":true,"closed_term":0,"stop_offers_merge":true,
         "stop_kinds":[14,15],"stop_recoveries":16,"fork":[17,18,19],"fork_lossless":true,"fork_failback":true,
-        "fork_replaced":true,"fork_nodes":["i"],"other_settings":"g","recoveries":20,"position":"aA=="})";
+        "fork_replaced":true,"other_settings":"g","recoveries":20,"position":"aA=="})";
     const auto records = records_in(text);
     ASSERT_TRUE(records);
     EXPECT_EQ(boost::json::parse(records->front().text()), boost::json::parse(text));
@@ -128,8 +128,8 @@ const Entry no_trace;
 /// The recovery point is at 100 s, and the source's clock shows 200 s.
 const Baseline mirrored{100'000'000, {}, true, false, false, false, 200'000'000};
 /// The recovery point was at 100 s, the promotion at 110 s, and the reverse mirror began at 150 s.
-const Baseline failback{
-    110'000'000, Fork{110'000'000, 100'000'000, 150'000'000}, true, true, false, false, 200'000'000, 0, true};
+const Baseline failback{110'000'000, Fork{110'000'000, 100'000'000, 150'000'000}, true, true, false, false,
+                        200'000'000};
 
 std::string kind_of(const Baseline& baseline, const Entry& source, const Entry& target) {
     return name_of(difference_of(source, target, baseline).kind);
@@ -166,7 +166,7 @@ TEST(MirrorDifference, AnOldValueWithATtlIsNewOnlyIfTheCopyCannotHaveRemovedIt) 
 
 TEST(MirrorDifference, AFailbackAssumesAPurgedTombstoneOnlyIfNoNodeIsGoneAndThereWasTimeForIt) {
     Baseline without_a_node = failback, early = failback;
-    without_a_node.has_kept_nodes = false;
+    without_a_node.is_source_complete = false;
     early.source_clock_us = 160'000'000;
     for (const Baseline& baseline : {without_a_node, early}) {
         EXPECT_EQ(kind_of(baseline, no_trace, entry_with("copied", 99)), "missing");

@@ -56,13 +56,19 @@ bool is_whole_crdt(const port::Table& table, const port::Request& request, const
 }
 
 port::MirrorState mirror_state(const ledger::Agreed& state, const port::Table& table, WallTime now) {
+    // The term is the epoch of the promotion. A member that left in order had stopped storing writes before it left.
+    const auto is_lost = [&table](const ledger::Departure& one) {
+        return one.epoch.value > table.mirror_term && one.no_writes_from > one.epoch;
+    };
     return {table.id,
             now,
             table.mirror_target,
             table.promoted,
             table.mirror_term,
             table.mirror_lost_nodes,
-            static_cast<std::uint32_t>(state.recoveries.size())};
+            static_cast<std::uint32_t>(state.recoveries.size()),
+            state.has_feed() && state.departures.complete_after.value <= table.mirror_term && state.move.dead.empty() &&
+                std::ranges::none_of(state.departures.list, is_lost)};
 }
 
 }  // namespace ashlar::request

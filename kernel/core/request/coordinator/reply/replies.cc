@@ -70,7 +70,9 @@ void Replies::send_found(const port::Turn& turn, const Operation& op, const Read
     reply.item.values = values_;
     reply.item.context = reply_context_;
     reply.found = !values_.empty();
-    if (op.shows_removal && reading != nullptr && !reply.found) reply.item.removed = tables::latest_of(*reading);
+    if (op.shows_removal && reading != nullptr)
+        for (const Version& tombstone : std::span(reading->versions).subspan(reading->values))
+            reply.item.removed = std::max(reply.item.removed, tombstone.wall);
     op.target->reply(turn, op, reply);
 }
 
