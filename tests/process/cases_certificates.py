@@ -200,6 +200,23 @@ def as_on_a_share():
 
 
 class CaDirectory(Certificates):
+    def test_certificates_are_issued_without_a_key_store_in_fips_mode(self):
+        """Debian 12 has no FIPS provider, so a preloaded library makes the call fail whose key derivation that provider lacks."""
+        library = self.workspace.file("fips.so")
+        subprocess.run(["cc", "-shared", "-x", "c", "-o", library, "-"], input=b"int PKCS12_set_mac() { return 0; }", check=True)
+        fips = {"LD_PRELOAD": library, "ASAN_OPTIONS": "verify_asan_link_order=0"}
+        self.keys("init", **fips)
+        self.keys("client", "old")
+        self.assertTrue(os.path.exists(self.folder + "/client-old/client.p12"))
+        for words in ("client", "shop"), ("renew", "old"):
+            done = Cli(endpoints="127.0.0.1:1")("cert", *words, "--dir", self.folder, **fips)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertIn(b"has no client.p12", done.stderr)
+            self.assertNotIn(b"client.p12", done.stdout)
+        for name in "admin", "shop", "old":
+            self.assertEqual(sorted(os.listdir(self.folder + "/client-" + name)), ["authority.crt", "client.crt", "client.key"])
+            client_context(self.folder + "/client-" + name)
+
     @unittest.skipIf(os.uname().machine != "x86_64", "its system calls have other numbers")
     def test_the_ca_directory_may_be_on_a_network_share(self):
         for words in ["init"], ["node", "n1"], ["client", "shop"], ["renew", "--all"], ["renew", "--authority"]:

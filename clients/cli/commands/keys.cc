@@ -58,6 +58,7 @@ Result<std::vector<std::string>> called_by(const std::string& name, const std::v
 Exit print_issued(const keys::KeyFolder& folder, const keys::Issued& issued, Session& session,
                   const std::vector<std::string>& next) {
     if (const std::string note = end_note(folder); !note.empty()) session.out.complain(escape(note));
+    if (!issued.warning.empty()) session.out.complain(escape(issued.warning));
     if (session.json) {
         auto document = json_document();
         document["path"] = issued.path;
@@ -169,6 +170,7 @@ Exit run(const KeysClient& wanted, Session& session) {
     auto issued = wanted.renew ? folder->renew(subject) : folder->issue(subject);
     if (!issued) return session.fail(issued.failure());
     if (wanted.bundle) return print_bundle(*folder, wanted.name, session);
+    if (!issued->warning.empty()) return print_issued(*folder, *issued, session, {});
     return print_issued(
         *folder, *issued, session,
         {"Most languages use client.key, client.crt and authority.crt; Java uses client.p12 (password \"" +

@@ -100,6 +100,8 @@ Result<std::vector<keys::Issued>> renew(const KeyFolder& folder, const std::vect
 
 Exit print_renewed(const std::vector<keys::Issued>& renewed, const std::string& before, const std::string& after,
                    Session& session) {
+    for (const keys::Issued& one : renewed)
+        if (!one.warning.empty()) session.out.complain(escape(one.warning));
     if (session.json) {
         auto document = json_document();
         boost::json::array all;

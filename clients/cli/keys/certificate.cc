@@ -228,7 +228,10 @@ std::string Identity::java_store(const std::vector<Identity>& trusted) const {
     sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free);
     const Held<PKCS12, PKCS12_free> store(done ? PKCS12_add_safes(safes, 0) : nullptr);
     sk_PKCS7_pop_free(safes, PKCS7_free);
-    if (!store || PKCS12_set_mac(store.get(), java_password, -1, nullptr, 0, rounds, EVP_sha256()) != 1) return {};
+    if (!store || PKCS12_set_mac(store.get(), java_password, -1, nullptr, 0, rounds, EVP_sha256()) != 1) {
+        ERR_clear_error();
+        return {};
+    }
     return written([&](BIO* out) { return i2d_PKCS12_bio(out, store.get()); });
 }
 

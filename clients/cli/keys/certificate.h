@@ -49,7 +49,8 @@ public:
 
     std::string key_text() const;
     std::string certificate_text() const;
-    /// Returns a PKCS #12 file for Java programs with the key, the certificate and the CA certificates.
+    /// Returns a PKCS #12 file for Java programs with the key, the certificate and the CA certificates. It is
+    /// empty if OpenSSL lacks the algorithms of that format, as it does in FIPS mode.
     std::string java_store(const std::vector<Identity>& trusted) const;
 
     /// The following functions read fields of the certificate.

@@ -160,7 +160,12 @@ Result<Issued> KeyFolder::issue(const Subject& subject, Files files) const {
     if (auto done = note(whole, *issued); !done) return done.failure();
     const auto done = whole.role == Role::node ? write_node(path, *issued) : write_client(path, *issued);
     if (!done) return done.failure();
-    return Issued{path, issued->end_day(), whole.addresses};
+    Issued out{path, issued->end_day(), whole.addresses, {}};
+    if (whole.role == Role::client && ::access((path + "/client.p12").c_str(), F_OK) != 0)
+        out.warning = path +
+                      " has no client.p12, because OpenSSL cannot create PKCS #12 files here, as in FIPS mode. Use "
+                      "client.key, client.crt and authority.crt instead";
+    return out;
 }
 
 Result<Done> KeyFolder::note(const Subject& subject, const Identity& issued) const {
@@ -182,11 +187,18 @@ Result<Done> KeyFolder::write_node(const std::string& path, const Identity& issu
 }
 
 Result<Done> KeyFolder::write_client(const std::string& path, const Identity& issued) const {
-    const std::vector<NewFile> files{{"client.key", issued.key_text()},
-                                     {"client.crt", issued.certificate_text(), true},
-                                     {"authority.crt", trusted_text(), true},
-                                     {"client.p12", issued.java_store(trusted_)}};
-    if (::access(path.c_str(), F_OK) == 0) return write_all(path, files);
+    std::vector<NewFile> files{{"client.key", issued.key_text()},
+                               {"client.crt", issued.certificate_text(), true},
+                               {"authority.crt", trusted_text(), true}};
+    const std::string store = issued.java_store(trusted_);
+    if (!store.empty()) files.push_back({"client.p12", store});
+    if (::access(path.c_str(), F_OK) == 0) {
+        if (auto done = write_all(path, files); !done || !store.empty()) return done;
+        // A key store that could not be renewed must not pass for the new certificate.
+        const std::string outdated = path + "/client.p12";
+        if (::unlink(outdated.c_str()) != 0 && errno != ENOENT) return cannot("remove", outdated);
+        return Done{};
+    }
     NewFolder folder(path);
     if (auto done = folder.make(); !done) return done;
     if (auto done = write_all(folder.path(), files); !done) return done;

@@ -22,6 +22,7 @@ struct Issued {
     std::string path;
     std::string until;  ///< The expiry date.
     std::vector<std::string> addresses;
+    std::string warning;  ///< Empty unless client.p12 had to be left out.
 };
 
 /// Returns `ashlar cert WORDS` in backticks for a message, with --dir unless the directory is the default.
