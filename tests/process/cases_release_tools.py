@@ -7,11 +7,13 @@ import shutil
 import sys
 import unittest
 
-from harness import ROOT, Workspace, clean_environment
+from harness import BUILD, ROOT, Workspace, clean_environment
 from roots import run
 
 sys.path.append(os.path.join(ROOT, "packaging", "portable"))
+sys.path.append(os.path.join(ROOT, "packaging", "release"))
 import bundled  # noqa: E402
+import sbom  # noqa: E402
 from target import Target  # noqa: E402
 
 
@@ -29,6 +31,18 @@ class ReleaseTools(unittest.TestCase):
             version = "1:1.2.11-1" if library.name == "zlib" else "99:1-1"
             (directory / "changelog.Debian.gz").write_bytes(gzip.compress(f"{library.name} ({version}) unstable\n".encode()))
         self.assertEqual(bundled.outdated(Target(is_portable=True, triplet="", sysroot=str(self.top))), ["zlib1g-dev"])
+
+    @unittest.skipUnless(all(os.path.isdir("/usr/share/doc/" + one.package) for one in bundled.libraries()), "run tools/setup rocksdb on Debian 12")
+    def test_the_sbom_names_the_bundled_libraries_as_the_advisories_of_debian_do(self):
+        described = sbom.describe("1.2.3", [pathlib.Path(BUILD)], "example.com/ashlar")
+        self.assertRegex(described["serialNumber"], r"^urn:uuid:[0-9a-f-]{36}$")
+        self.assertRegex(described["metadata"]["timestamp"], r"^\d{4}-\d\d-\d\dT")
+        components = {one["bom-ref"]: one for one in described["components"]}
+        system, = (one for one in components.values() if one["type"] == "operating-system")
+        self.assertEqual((system["name"], system["version"]), ("debian", "12"))
+        packages, = (one["dependsOn"] for one in described["dependencies"] if one["ref"] == system["bom-ref"])
+        sources = run("dpkg-query", "--show", "--showformat=${source:Package} ${source:Version}\n", *(one.package for one in bundled.libraries()))
+        self.assertEqual({"%(name)s %(version)s" % components[ref] for ref in packages}, set(sources.splitlines()))
 
     @unittest.skipUnless(all(map(shutil.which, ("gpg", "apt-ftparchive", "createrepo_c", "rpmsign"))), "run tools/setup package")
     def test_the_repository_has_the_client_library_for_both_architectures(self):
