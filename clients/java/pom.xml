@@ -31,6 +31,19 @@
   </properties>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The modules inherit this path, which is relative to their own directories. -->
+      <resource>
+        <directory>..</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+      </resource>
+    </resources>
     <!-- The default plugins of Maven 3.8 are too old for Java 17. -->
     <pluginManagement>
       <plugins>

@@ -167,7 +167,7 @@ if [ -d /run/systemd/system ]; then
 fi
 
 %files
-%license LICENSE %{?ashlar_build:licences/cli/*}
+%license LICENSE packaging/client/NOTICE %{?ashlar_build:licences/cli/*}
 %doc CHANGELOG.md CONTRIBUTING.md docs
 %{_bindir}/ashlar
 %dir %{_datadir}/ashlar
@@ -182,7 +182,7 @@ fi
 %{_datadir}/zsh/site-functions/_ashlar
 
 %files server
-%license LICENSE %{?ashlar_build:licences/server/*}
+%license LICENSE packaging/client/NOTICE %{?ashlar_build:licences/server/*}
 %doc CHANGELOG.md CONTRIBUTING.md docs
 %dir %{_sysconfdir}/ashlar
 %config(noreplace) %{_sysconfdir}/ashlar/ashlar.yaml
@@ -200,7 +200,7 @@ fi
 %{_mandir}/man8/ashlard.8*
 
 %files devel
-%license LICENSE %{?ashlar_build:licences/dev/*}
+%license LICENSE packaging/client/NOTICE %{?ashlar_build:licences/dev/*}
 %{_bindir}/ashlar-plugin-test
 %{_bindir}/ashlar-sim
 %{_includedir}/ashlar

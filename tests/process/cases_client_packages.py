@@ -421,7 +421,7 @@ class Packages(Project):
         self.assertEqual(self.run_in(folder, "go", "run", ".", **alone).splitlines(), printed(example))
 
     def test_each_package_has_the_licence(self):
-        for language in ("go", "node", "python"):
+        for language in ("go", "java", "node", "python", "../packaging/helm/ashlar"):
             self.assertTrue(filecmp.cmp(os.path.join(CLIENTS, language, "LICENSE"), os.path.join(ROOT, "LICENSE"), shallow=False), language)
 
     def test_the_libraries_have_the_same_version_as_the_server(self):

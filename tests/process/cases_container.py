@@ -128,6 +128,13 @@ class Image(unittest.TestCase):
         self.assertEqual(put_and_get_with_curl(node.first, "http://127.0.0.1:" + port, token), "tea")
         self.assertEqual(node.stop(), (0, ""))
 
+    def test_the_image_has_the_licences_and_notices_of_the_bundled_libraries(self):
+        node = self.container().start().wait_ready()
+        for package in "ashlar", "ashlar-server":
+            found = self.ok(node, "find", "/usr/share/doc/" + package, "-type", "f", "-printf", "%P ").split()
+            self.assertLessEqual({"copyright", "NOTICE", "licences/README"}, set(found))
+            self.assertNotIn("CHANGELOG.md", found, "the base image drops other documentation")
+
     def test_any_user_can_run_the_image(self):
         node = self.container(user="1234:0")
         os.chmod(node.volume, 0o777)

@@ -16,6 +16,7 @@ import threading
 import time
 import unittest
 import xml.etree.ElementTree as tree
+import zipfile
 
 import shifted_clock
 import spring_build
@@ -68,6 +69,15 @@ def repeating(*steps):
             stop.set()
         for result in results:
             result.result()
+
+
+class Jars(unittest.TestCase):
+    def test_both_jars_contain_the_licence(self):
+        with zipfile.ZipFile(built(spring_build.example_jar, BOOT_4)) as example:
+            jars = [name for name in example.namelist() if os.path.basename(name).startswith("ashlar-")]
+            self.assertEqual(len(jars), 2)
+            for name in jars:
+                self.assertIn(b"Apache License", zipfile.ZipFile(example.open(name)).read("META-INF/LICENSE"))
 
 
 class ExampleRules:
