@@ -139,7 +139,6 @@ int print_memory_plan(const host::Flags& flags) {
 int give(const host::Flags& flags) {
     const auto setup = host::read_setup(flags);
     if (!setup) return 2;  // The start that follows reports the error.
-    ::umask(0022);         // The node must be able to traverse the parent directories.
     const auto given = hand_over(setup->config, flags.user);
     if (!given) std::fprintf(stderr, "ashlard: %s\n", given.error().detail.c_str());
     return given ? 0 : 1;

@@ -12,13 +12,15 @@ namespace ashlar::server {
 
 /// Resolves a user name or a numeric user ID. Fails with not_found.
 Result<uid_t> user_of(const std::string& name);
-/// Creates the data directory if necessary, and makes `user` the owner of everything in it. A symbolic link is followed
-/// only at the top, because that user may have planted links below it. Fails with io.
-Result<void> give_directory(const std::string& path, uid_t user);
+/// Makes `user` the owner of the node's own files in a data directory, and of the directory unless it is shared with
+/// other files. Only `standard`, the default data directory, is created or prepared while it holds no node's data,
+/// because any other empty directory may be a mount point without its volume. A symbolic link is followed only at the
+/// top, because that user may have planted links below it. Fails with io.
+Result<void> give_directory(const std::string& path, const std::string& standard, uid_t user);
 /// Makes `user` the owner of a secret file, such as a TLS key, if only its owner can read it and it lies below
 /// `folder`. Files elsewhere are left alone, because other programs may share them. Fails with io.
 Result<void> give_secret(const std::string& path, const std::string& folder, uid_t user);
-/// Transfers the configured TLS files and the data directory to `user`.
+/// Waits until the data directory's volumes are mounted, and transfers it and the configured TLS files to `user`.
 Result<void> hand_over(const host::Config& config, const std::string& user);
 
 }  // namespace ashlar::server

@@ -67,6 +67,13 @@ class Addresses(unittest.TestCase):
     def wait_healthy(self):
         wait_until("a healthy container", lambda: self.run_in("healthy").returncode == 0)
 
+    def test_a_new_or_empty_data_directory_is_given_to_the_node(self):
+        self.addCleanup(self.machine, "rm", "-rf", "/volume")
+        self.machine("mkdir", "-p", "/volume/empty/lost+found")
+        for directory in "/volume/empty", "/volume/new/data":
+            self.start({}, "ASHLAR_NODE_DATA_DIRECTORY=" + directory)
+            self.assertEqual(self.machine("stat", "-c", "%U", "/volume", directory + "/ledger").stdout, "root\nashlar\n")
+
     def test_the_example_configurations_leave_the_ports_of_the_image_reachable(self):
         for example in sorted(pathlib.Path(ROOT, "configs").glob("*.yaml")):
             for place in CONFIG, DROP_IN:

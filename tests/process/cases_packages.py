@@ -114,6 +114,36 @@ class Installed(Packages):
         self.assertEqual((os.listdir(engine), os.listdir(root.file("/etc/ashlar/conf.d"))), ([], []))
         self.assertNotIn("ashlar-server", root.run("dpkg-query", "--show"))
 
+    def test_a_purge_deletes_only_the_files_of_the_nodes(self):
+        for data in "/var/lib/ashlar", "/shared":
+            root = Root(self.workspace, os.path.basename(data))
+            if data == "/shared":
+                os.mkdir(root.file(data))
+                os.symlink(data, root.file("/var/lib/ashlar"))
+            root.install(debs(PACKAGES, "ashlar-server"))
+            with open(os.path.join(ROOT, "kernel/host/files/node_file_names.h")) as header:
+                own = re.findall(r'"([a-z.]+)"', header.read())
+            self.assertIn("ledger", own)
+            for name in own:
+                for node in data, data + "/node-2":
+                    root.write("%s/%s%s" % (node, name, "/below/file" if name in ("engine", "feed") else ""), "x")
+            mounted = ["backups", "engine/backups"]
+            for place in mounted:  # A bind mount has the same device number as the directory above it.
+                root.write("/disk/%s/manifest" % place, "x")
+                os.mkdir(root.file(data + "/" + place))
+                run("mount", "--bind", root.file("/disk/" + place), root.file(data + "/" + place))
+            root.write(data + "/exports/orders.jsonl", "x")
+            said = root.run("dpkg", "--purge", "ashlar-server")
+            self.assertIn("were not deleted:\n/var/lib/ashlar/backups\n", said)
+            self.assertEqual(set(root.run("find", data, "-type", "f", "-printf", "%P ").split()),
+                             {"exports/orders.jsonl", *(place + "/manifest" for place in mounted)})
+
+    def test_every_package_that_contains_thrift_has_its_notice(self):
+        packages = [deb for deb in debs(PACKAGES) if "thrift" in field(deb, "Static-Built-Using")]
+        self.assertTrue(packages)
+        for deb in packages:
+            self.assertIn("/usr/share/doc/%s/NOTICE\n" % field(deb, "Package"), run("dpkg-deb", "--contents", deb))
+
     def test_purging_one_package_leaves_the_files_of_the_other(self):
         of_server = {"conf.d/node.yaml", "nodes/2.yaml", "node.pem"}
         of_operator = {"backup.key", "client-autoscale/client.key"}

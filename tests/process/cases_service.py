@@ -89,6 +89,8 @@ class Service(unittest.TestCase):
             facts = dict(line.rstrip("\n").split(":\t", 1) for line in status if ":\t" in line)
         self.assertNotEqual(facts["Uid"].split()[0], "0")
         self.assertEqual((int(facts["CapBnd"], 16), facts["NoNewPrivs"], facts["Seccomp"]), (0, "1", "2"))
+        namespaces = self.machine("readlink", "/proc/1/ns/user", process + "ns/user").stdout.split()
+        self.assertEqual(namespaces, namespaces[:1] * 2, "hardened systems disable user namespaces")
         wait_until("its health", lambda: "serving: all consistency levels are available" in self.fact("StatusText"))
         self.assertEqual(self.machine("stat", "-c", "%U %a", "/var/lib/ashlar").stdout, "ashlar 700\n")
 
@@ -274,10 +276,64 @@ class Service(unittest.TestCase):
     def test_data_files_with_the_wrong_owner_become_owned_by_the_service_user(self):
         self.start()
         self.serves()
+        self.assertEqual(self.ashlar("table", "create", "followed", "--changes", "1h").returncode, 0)
+        self.assertEqual(self.ashlar("put", "k", "v", "--table", "followed").returncode, 0)
         self.machine("systemctl", "stop", "ashlard")
         self.machine("chown", "-R", "root:root", "/var/lib/ashlar")
+        self.assertEqual(self.machine("ashlard", "--give-to", "ashlar").returncode, 0)
+        self.assertEqual(self.machine("find", "/var/lib/ashlar", "!", "-user", "ashlar").stdout, "", "node_file_names.h lists every file")
         self.start()
         self.assertEqual(self.ashlar("get", "k").stdout, "v")
+
+    def test_a_directory_without_the_data_of_a_node_is_left_alone_and_the_message_says_what_to_do(self):
+        self.lay("mkdir /data/empty /data/postgres; touch /data/postgres/file")
+        for directory in "/data", "/data/empty", "/data/missing":
+            self.configure("node: {data_directory: %s}\n" % directory)
+            self.drop_in("ReadWritePaths=-%s\n" % directory)
+            self.refused("volume that is not mounted", "sudo install -d -o ashlar -g ashlar -m 700 " + directory)
+        self.assertEqual(self.machine("find", "/data", "-user", "ashlar", "-o", "-name", "missing").stdout, "")
+
+    def test_the_files_of_others_in_the_data_directory_keep_their_owner(self):
+        self.lay("mkdir -p -m 700 /var/lib/ashlar/lost+found /var/lib/ashlar/backups; touch /var/lib/ashlar/backups/manifest")
+        self.keeps_its_data_in("/var/lib/ashlar")
+        self.assertEqual(len(self.machine("find", "/var/lib/ashlar", "-user", "root").stdout.split()), 3)
+        self.assertIn("ashlar can access", self.ashlar("doctor", "--json").stdout)
+
+    def test_the_service_waits_for_a_late_volume_even_if_the_node_may_write_to_the_mount_point(self):
+        self.addCleanup(self.machine.write, "/etc/fstab", "")
+        self.machine.write("/etc/fstab", "/data/volume /data/late none bind,nofail 0 0\n")
+        for script, directory in (("true", "/data/late"), ("ln -s /data/late /var/lib/ashlar", "/var/lib/ashlar"),
+                                  ("install -d -o ashlar /var/lib/ashlar; ln -s /data/late /var/lib/ashlar/engine", "/var/lib/ashlar")):
+            with self.subTest(script):
+                self.lay("rm -rf /data/*; install -d -o ashlar /data/late /data/volume; " + script)
+                self.configure("node: {data_directory: %s}\n" % directory)
+                self.drop_in("ReadWritePaths=/data/late\n")
+                waits = self.journal().count("waiting, because")
+                self.machine("systemctl", "start", "--no-block", "ashlard")
+                wait_until("the service to wait", lambda: self.journal().count("waiting, because /data/late belongs") > waits)
+                self.assertEqual(self.machine("mount", "/data/late").returncode, 0)
+                self.start()
+                self.serves()
+                self.machine("sh", "-c", "systemctl stop ashlard; umount /data/late")
+                self.assertEqual(self.machine("ls", "/data/late").stdout, "")
+                self.assertNotEqual(self.machine("ls", "/data/volume").stdout, "")
+
+    def test_a_node_without_the_service_refuses_to_start_without_its_volume(self):
+        self.addCleanup(self.machine.write, "/etc/fstab", "")
+        self.machine.write("/etc/fstab", "/dev/sdb /data ext4 nofail 0 0\n")
+        self.lay("true")
+        done = self.machine("ashlard", "--set", "node.data_directory=/data/ashlar")
+        self.assertEqual((done.returncode, self.machine("ls", "/data").stdout), (75, ""))
+        self.assertIn("at /data, which is not mounted", done.stdout + done.stderr)
+
+    def test_machine_setup_creates_the_directory_of_a_node_on_another_disk(self):
+        self.lay("true")
+        self.addCleanup(self.machine, "rm", "-rf", "/etc/ashlar/nodes", "/etc/systemd/system/ashlard@.service.d")
+        self.addCleanup(self.machine, "systemctl", "disable", "--now", "ashlar.target", "ashlard@2")
+        self.machine.write("/etc/systemd/system/ashlard@.service.d/test.conf", "[Service]\nReadWritePaths=/data\n")
+        self.assertEqual(self.machine("ashlar", "machine", "setup", "--nodes", "2", "--directory", "/data").returncode, 0)
+        self.assertEqual(self.machine("systemctl", "start", "ashlard@2").returncode, 0)
+        self.assertEqual(self.machine("stat", "-c", "%U", "/data", "/data/node-2/ledger").stdout, "root\nashlar\n")
 
     def steps(self, directory):
         """Follows the manual's steps for using this data directory: runs the command that creates it, and adds the lines to the unit."""
@@ -350,6 +406,7 @@ class Service(unittest.TestCase):
                            "ASHLAR_NODE_DATA_DIRECTORY=/var/lib/second ASHLAR_LISTEN_CLIENTS=127.0.0.1:7321 ASHLAR_LISTEN_ADMIN=127.0.0.1:7322 "
                            "ASHLAR_LISTEN_PEERS=127.0.0.1:7323 ASHLAR_LISTEN_BACKGROUND=127.0.0.1:7324\n")
         self.machine("rm", "-r", "/var/lib/ashlar")
+        self.machine("install", "-d", "-o", "ashlar", "/var/lib/second")
         self.addCleanup(self.machine, "rm", "-r", "/var/lib/ashlar", "/var/lib/second")
         self.configure("cluster:\n  initial_size: 2\n  seeds: seed.test:7314\n")
         self.addCleanup(self.machine, "systemctl", "stop", "second")

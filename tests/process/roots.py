@@ -18,6 +18,8 @@ from harness import PATIENCE_S, READY, ROOT, clean_environment, wait_until
 PACKAGES = os.path.join(ROOT, "build-packages")
 RELEASED_VERSION = "0.15.0"  # The last release with the package ashlar-libs, which an upgrade must replace.
 RELEASED = os.path.join(PACKAGES, "released-" + RELEASED_VERSION)
+LATEST_VERSION = "0.16.0"
+LATEST = os.path.join(PACKAGES, "released-" + LATEST_VERSION)
 BASE = os.path.join(PACKAGES, "root")
 NEWER = os.path.join(PACKAGES, "root-debian-13")
 LOWEST = "/" if os.environ.get("ASHLAR_PACKAGES") == "short" else BASE
@@ -108,25 +110,37 @@ def layer(name):
     return os.path.join(PACKAGES, "layer-" + name)
 
 
-def pack_released():
-    """Packages the release from which the tests upgrade, which tools/released has configured, with that release's own packaging files."""
-    if os.path.exists(RELEASED):
-        return
-    out, build = RELEASED + ".part", os.path.join(ROOT, "build-released-" + RELEASED_VERSION)
-    tree, source = out + "/tree", out + "/ashlar-" + RELEASED_VERSION
+def pack_debs(name, version, out):
+    """Packages a release that tools/released has configured, with that release's own packaging files. Returns its source tree and build."""
+    build, tree, source = os.path.join(ROOT, "build-released-" + name), out + "/tree", out + "/ashlar-" + version
     shutil.rmtree(out, ignore_errors=True)
     run("meson", "configure", build, "-Drocksdb=disabled")
     run("ninja", "-C", build, "demo", "packaging/client/libashlar-client.a")
-    shutil.copytree(os.path.join(ROOT, "build-released-sources", RELEASED_VERSION), tree, symlinks=True)
+    shutil.copytree(os.path.join(ROOT, "build-released-sources", name), tree, symlinks=True)
     for words in ["init"], ["add", "."], ["-c", "user.name=Test", "-c", "user.email=test@example.com", "commit", "--message", "Release"]:
         run("git", "-C", tree, *words)
-    run(tree + "/packaging/layout.py", source, RELEASED_VERSION, build)
+    run(tree + "/packaging/layout.py", source, version, build)
     # Leave out the packages for plugin authors, because that build has neither the test suites nor the simulator.
     with open(source + "/debian/rules", "a") as rules:
         rules.write("\noverride_dh_missing:\n")
     run("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-check-builddeps", cwd=source,
         env={**os.environ, "ASHLAR_BUILD": build, "ASHLAR_COMPRESSION": "0", "DEB_BUILD_OPTIONS": "noautodbgsym",
              "DH_OPTIONS": "-pashlar -pashlar-server"})
+    return source, build
+
+
+def pack_latest():
+    if not os.path.exists(LATEST):
+        pack_debs("latest", LATEST_VERSION, LATEST + ".part")
+        os.rename(LATEST + ".part", LATEST)
+
+
+def pack_released():
+    """Creates the .deb and .rpm packages of the older release."""
+    if os.path.exists(RELEASED):
+        return
+    out = RELEASED + ".part"
+    source, build = pack_debs(RELEASED_VERSION, RELEASED_VERSION, out)
     with open(source + "/ashlar.spec") as spec, open(out + "/ashlar.spec", "w") as fewer:
         fewer.write(re.sub(r"%files devel\n.*?\n\n|%debug_package\n", "", spec.read(), flags=re.S))
     run("sed", "-i", 's, "$root"/usr/libexec/ashlar/[*],,', source + "/packaging/rpm/own_libraries")
@@ -141,6 +155,7 @@ def pack_released():
 def main():
     """Prepares the roots in advance, because the tests run where no mirror is reachable."""
     pack_released()
+    pack_latest()
     make_base(debs(PACKAGES, "ashlar", "ashlar-server"))
     if glob.glob(PACKAGES + "/ashlar-*-linux-*.tar.gz"):
         make_base(debs(PACKAGES, "ashlar", "ashlar-server"), NEWER, "trixie")

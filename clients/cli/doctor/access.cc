@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <sstream>
 
+#include "host/files/node_file_names.h"
+
 namespace ashlar::cli::doctor {
 namespace {
 
@@ -63,13 +65,14 @@ bool is_usable(const Service& service, const files::directory_entry& entry, cons
     return may(service, facts, is_rewritten ? read | write : read);
 }
 
-/// Returns the first file or directory that the service cannot use, or an empty string if there is none.
+/// Returns the first of the node's files that the service cannot use, or an empty string if there is none.
 std::string unusable(const Service& service, const std::string& data) {
     std::error_code error;
     const auto through_links = files::directory_options::follow_directory_symlink;
     for (files::recursive_directory_iterator at(data, through_links, error);
          !error && at != files::recursive_directory_iterator(); at.increment(error)) {
-        if (at->path().filename() == "lost+found") {
+        const std::string name = at->path().filename().string();
+        if (at.depth() == 0 ? !host::is_node_file(name) : name == "lost+found") {
             at.disable_recursion_pending();
             continue;
         }
@@ -133,9 +136,12 @@ Check check_data_directory(const NodeSettings& settings, const Service& service)
     if (!is_there) return {"data directory", data + " will be created when the node first starts"};
     if (::access(data.c_str(), R_OK | X_OK) != 0)
         return {"data directory", "only root can read " + data + ": run this command as root"};
-    const bool is_open = ::stat(data.c_str(), &facts) == 0 && may(service, facts, read | write | enter);
-    if (const std::string found = is_open ? unusable(service, data) : data; !found.empty())
-        return bad(user + " cannot access " + found, "sudo chown -R " + user + ": " + data + "/");
+    if (::stat(data.c_str(), &facts) != 0 || !may(service, facts, read | write | enter))
+        return bad(user + " cannot access " + data, install_command(data, user));
+    if (const std::string found = unusable(service, data); !found.empty()) {
+        const files::path entry = data / *files::path(found).lexically_relative(data).begin();
+        return bad(user + " cannot access " + found, "sudo chown -RH " + user + ": " + entry.string());
+    }
     return {"data directory", user + " can access everything in " + data};
 }
 

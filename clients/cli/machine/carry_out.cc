@@ -83,6 +83,17 @@ Result<Done> run_systemctl(std::vector<std::string> words) {
                   " failed: " + std::string(trimmed(printed.error)) + ". Fix the problem and run this command again");
 }
 
+/// Creates the data directory of a new node for the user of its unit, who may not be allowed to create it.
+Result<Done> make_data_directory(const NodeFile& node, const Installed& installed) {
+    const std::string& path = node.text(installed, "node.data_directory");
+    if (installed.nodes.contains(node.number) || is_there(path)) return Done{};
+    const Printed shown = run_program({"systemctl", "show", "--value", "--property=User", unit_of(node.number)});
+    const std::string user(trimmed(shown.out));
+    const Printed made = run_program({"install", "-d", "-m", "700", "-o", user.empty() ? "root" : user, path});
+    if (made.exit == 0) return Done{};
+    return failed("cannot create " + path + ": " + std::string(trimmed(made.error)));
+}
+
 }  // namespace
 
 Result<Done> check_ports_free(const MachinePlan& plan, const Installed& installed) {
@@ -162,6 +173,8 @@ Result<Done> write_nodes(const MachinePlan& plan, const Installed& installed, co
             const FilePath above = FilePath(node.text(installed, "node.data_directory")).parent_path();
             if (node.number == 1) continue;
             if (auto made = make_folder(above, passable); !made) return made;
+            if (!is_of_service(files)) continue;
+            if (auto made = make_data_directory(node, installed); !made) return made;
         }
         return Done{};
     };

@@ -17,7 +17,7 @@ const char* const usage =
     "  --check-config [FILE]    print ok, or print every error as file:line: reason and exit with 2\n"
     "  --config-json            print the effective settings and their resource requirements as JSON\n"
     "  --memory-plan            print how much memory each pool may use with the effective settings\n"
-    "  --give-to USER           as root: create the data directory and make USER own it and the TLS files\n"
+    "  --give-to USER           as root: make USER the owner of the node's data and TLS files\n"
     "  --convert-engine NAME    convert the data of a stopped node to the storage engine NAME\n"
     "  --explain                describe every setting, including those of the installed plugins\n"
     "  --print-default-config   print a configuration file with every default\n"

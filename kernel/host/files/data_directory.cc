@@ -1,6 +1,7 @@
 #include "host/files/data_directory.h"
 
 #include <fcntl.h>
+#include <mntent.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -8,6 +9,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 
 #include "host/files/posix_file.h"
@@ -50,12 +52,28 @@ std::string real_path(const std::string& path) {
     return unknown ? path : real.string();
 }
 
+/// Returns the longest mount point in a table of mounts that contains `path`, or nothing if the table is unreadable.
+/// The mount points are compared only as text, because examining an unrelated network file system could hang.
+std::optional<std::string> mount_point_of(const std::string& path, const std::string& table) {
+    FILE* const file = ::setmntent(table.c_str(), "re");
+    if (file == nullptr) return std::nullopt;
+    std::string longest = "/";
+    while (const mntent* entry = ::getmntent(file)) {
+        const std::string point = (std::filesystem::path(entry->mnt_dir) / "").lexically_normal();
+        if (point.size() > longest.size() && (path + "/").starts_with(point)) longest = point;
+    }
+    ::endmntent(file);
+    return longest;
+}
+
 /// Builds the error for a failed call, with instructions if the directory is missing or the node may not use it.
 Error refused(const char* act, const std::string& path, int error_number) {
     Error out = disk_error(act, path, error_number);
     if (error_number == ENOENT || error_number == EACCES || error_number == EROFS)
         out.detail = kit::text("cannot ", act, " ", path, ": ", std::generic_category().message(error_number),
-                               ". To let the node use it: ", steps_to(real_path(path)));
+                               ". If it belongs on a volume that is not mounted, mount that. The node needs a "
+                               "directory of its own. To let the node use it: ",
+                               steps_to(real_path(path)));
     return out;
 }
 
@@ -66,7 +84,20 @@ Result<void> check_rights(const std::string& directory) {
 
 }  // namespace
 
+Result<void> check_mounted(const std::string& path, const std::string& fstab, const std::string& mounts) {
+    for (const std::string& directory : {real_path(path), real_path(path + "/engine")}) {
+        const auto listed = mount_point_of(directory, fstab), mounted = mount_point_of(directory, mounts);
+        if (!listed || !mounted || listed->size() <= mounted->size()) continue;
+        return fail(
+            Code::unavailable,
+            kit::text(directory, " belongs on the file system at ", listed->substr(0, listed->size() - 1),
+                      ", which is not mounted. Mount it, or remove it from ", fstab, " if it is no longer used"));
+    }
+    return {};
+}
+
 Result<DataDirectory> DataDirectory::open(const std::string& path, std::size_t open_files) {
+    if (auto mounted = check_mounted(path); !mounted) return mounted.error();
     if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return refused("create data directory", path, errno);
     struct stat facts {};
     if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT)

@@ -25,4 +25,9 @@ struct DataDirectory {
     static Result<DataDirectory> open(const std::string& path, std::size_t open_files);
 };
 
+/// Fails with `unavailable` if the data directory or its `engine/` belongs on a file system that `fstab` lists and that
+/// is not among `mounts`. What a node wrote there would be hidden as soon as the file system is mounted.
+Result<void> check_mounted(const std::string& path, const std::string& fstab = "/etc/fstab",
+                           const std::string& mounts = "/proc/self/mounts");
+
 }  // namespace ashlar::host

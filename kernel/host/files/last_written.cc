@@ -10,8 +10,10 @@ namespace ashlar::host {
 WallTime last_written(const std::string& directory) {
     WallTime latest{0};
     std::error_code error;
-    const auto follow = std::filesystem::directory_options::follow_directory_symlink;
-    std::filesystem::recursive_directory_iterator at(directory, follow, error);
+    // A file system's lost+found belongs to root.
+    const auto options = std::filesystem::directory_options::follow_directory_symlink |
+                         std::filesystem::directory_options::skip_permission_denied;
+    std::filesystem::recursive_directory_iterator at(directory, options, error);
     for (; !error && at != std::filesystem::recursive_directory_iterator(); at.increment(error)) {
         struct stat found {};
         if (::stat(at->path().c_str(), &found) != 0 || !S_ISREG(found.st_mode)) continue;

@@ -72,6 +72,23 @@ TEST(DataDirectory, TheEngineDirectoryMayBeALinkToAnotherDisk) {
     EXPECT_TRUE(synced_directories().contains(inode_of(scratch / "disk2")));
 }
 
+TEST(DataDirectory, OnlyTheInnermostFileSystemOfTheDirectoryMustBeMounted) {
+    Scratch scratch;
+    const auto is_mounted = [&](const std::string& path, const std::string& listed, const std::string& mounted) {
+        std::ofstream(scratch / "fstab") << "# A comment\n/dev/sda2 none swap sw 0 0\n" << listed;
+        std::ofstream(scratch / "mounts") << "/dev/sda1 / ext4 rw 0 0\n" << mounted;
+        return check_mounted(path, scratch / "fstab", scratch / "mounts").has_value();
+    };
+    const std::string outer = "/dev/sdb /my\\040disk/ xfs nofail\n", inner = "/dev/sdc /my\\040disk/a xfs rw 0 0\n";
+    EXPECT_FALSE(is_mounted("/my disk", outer, ""));
+    EXPECT_FALSE(is_mounted("/my disk/a", outer, ""));
+    EXPECT_FALSE(is_mounted("/my disk/a", outer + inner, outer));
+    EXPECT_TRUE(is_mounted("/my disk/a", outer, outer));
+    EXPECT_TRUE(is_mounted("/my disk/a", outer + inner, inner));
+    EXPECT_TRUE(is_mounted("/my disk/ab", outer + inner, outer));
+    EXPECT_TRUE(check_mounted("/my disk", scratch / "no fstab", scratch / "mounts").has_value());
+}
+
 /// A pipe with the smallest buffer.
 class SmallPipe {
 public:

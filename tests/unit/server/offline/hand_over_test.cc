@@ -34,29 +34,56 @@ protected:
     host::test::Scratch root_;
 };
 
-TEST_F(GiveToUserTest, TheDirectoryIsCreatedAndItsContentsChangeOwner) {
-    const std::string data = root_ / "parent/data";
-    ASSERT_TRUE(give_directory(data, node));
+TEST_F(GiveToUserTest, TheStandardDirectoryIsCreatedAndTheFilesOfTheNodeChangeOwner) {
+    const std::string data = root_ / "data";
+    ASSERT_TRUE(give_directory(data + "/", data, node));
     EXPECT_EQ(owner(data), node);
     std::filesystem::create_directories(data + "/engine/deep");
     file(data + "/engine/deep/table", 0600);
     const std::string other = file(root_ / "other", 0600);
-    std::filesystem::create_symlink(other, data + "/link");
-    std::filesystem::create_hard_link(other, data + "/second-name");
-    ASSERT_TRUE(give_directory(data, node));
+    std::filesystem::create_symlink(other, data + "/engine/link");
+    std::filesystem::create_hard_link(other, data + "/engine/second-name");
+    ASSERT_TRUE(give_directory(data, data, node));
     EXPECT_EQ(owner(data + "/engine/deep/table"), node) << "also where the top is the node's already";
-    EXPECT_EQ(owner(data + "/link"), node);
+    EXPECT_EQ(owner(data + "/engine/link"), node);
     EXPECT_EQ(owner(other), 0U) << "what the node has laid there leads to nothing of others";
 }
 
 TEST_F(GiveToUserTest, TheDataDirectoryMayBeASymbolicLinkUnlessTheLinkIsDangling) {
     std::filesystem::create_directory(root_ / "disk");
     std::filesystem::create_directory_symlink(root_ / "disk", root_ / "data");
-    ASSERT_TRUE(give_directory(root_ / "data", node));
+    ASSERT_TRUE(give_directory(root_ / "data", root_ / "data", node));
     EXPECT_EQ(owner(root_ / "disk"), node);
     std::filesystem::remove(root_ / "disk");
-    EXPECT_FALSE(give_directory(root_ / "data", node));
+    EXPECT_TRUE(give_directory(root_ / "data", root_ / "data", node));
     EXPECT_FALSE(std::filesystem::exists(root_ / "disk"));
+}
+
+TEST_F(GiveToUserTest, AnotherDirectoryChangesOwnerOnlyIfItHoldsTheDataOfANode) {
+    const std::string data = root_ / "data", standard = root_ / "standard";
+    ASSERT_TRUE(give_directory(data, standard, node));
+    ASSERT_TRUE(std::filesystem::create_directory(data)) << "root has not created it";
+    std::filesystem::create_directory(data + "/lost+found");
+    ASSERT_TRUE(give_directory(data, standard, node));
+    EXPECT_EQ(owner(data), 0U) << "it may be a mount point without its volume";
+    file(data + "/ledger", 0600);
+    ASSERT_TRUE(give_directory(data, standard, node));
+    EXPECT_EQ(owner(data), node);
+    EXPECT_EQ(owner(data + "/ledger"), node);
+    EXPECT_EQ(owner(data + "/lost+found"), 0U);
+}
+
+TEST_F(GiveToUserTest, ASharedDirectoryAndTheFilesOfOthersKeepTheirOwner) {
+    const std::string shared = root_ / "shared", standard = root_ / "standard";
+    std::filesystem::create_directories(shared + "/postgres");
+    std::filesystem::create_directory_symlink(shared, standard);
+    file(shared + "/ledger", 0600);
+    for (const std::string& path : {shared, standard}) {
+        ASSERT_TRUE(give_directory(path, standard, node));
+        EXPECT_EQ(owner(shared + "/ledger"), node);
+        EXPECT_EQ(owner(shared + "/postgres"), 0U);
+        EXPECT_EQ(owner(shared), 0U);
+    }
 }
 
 TEST_F(GiveToUserTest, OnlyPrivateFilesInsideTheGivenDirectoryChangeOwner) {
@@ -65,8 +92,9 @@ TEST_F(GiveToUserTest, OnlyPrivateFilesInsideTheGivenDirectoryChangeOwner) {
     const std::string open = file(root_ / "etc/ca.crt", 0644);
     const std::string elsewhere = file(root_ / "shared.key", 0600);
     std::filesystem::create_symlink(elsewhere, root_ / "etc/link.key");
-    for (const std::string& path :
-         {key, open, elsewhere, root_ / "etc/link.key", root_ / "etc/../shared.key", root_ / "etc/none", std::string()})
+    std::filesystem::create_directory_symlink(root_.path(), root_ / "etc/linked");
+    for (const std::string& path : {key, open, root_ / "etc/linked/shared.key", elsewhere, root_ / "etc/link.key",
+                                    root_ / "etc/../shared.key", root_ / "etc/none", std::string()})
         EXPECT_TRUE(give_secret(path, root_ / "etc", node)) << path;
     EXPECT_EQ(owner(key), node);
     EXPECT_EQ(owner(open), 0U);
