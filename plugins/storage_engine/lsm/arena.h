@@ -34,6 +34,7 @@ private:
     char* take_from_new(std::size_t bytes) {
         const std::size_t piece_bytes = pool_->piece_bytes();
         if (bytes > piece_bytes / 4) {  // a piece of its own, so that the current one is not wasted
+            pool_->free_spare(bytes);
             odd_.push_back(std::make_unique_for_overwrite<char[]>(bytes));
             held_ += bytes;
             return odd_.back().get();

@@ -38,6 +38,12 @@ public:
         }
         return out != nullptr ? std::move(out) : std::make_unique_for_overwrite<char[]>(piece_bytes_);
     }
+    /// Frees about `bytes` of the kept pieces, because a memtable has taken that much memory elsewhere.
+    void free_spare(std::size_t bytes) {
+        if (taken_.test_and_set(std::memory_order_acquire)) return;
+        kept_.resize(kept_.size() - std::min(kept_.size(), (bytes + piece_bytes_ - 1) / piece_bytes_));
+        taken_.clear(std::memory_order_release);
+    }
     /// What there is no room for stays in `pieces`.
     void give(std::vector<Piece>& pieces) noexcept {
         if (taken_.test_and_set(std::memory_order_acquire)) return;

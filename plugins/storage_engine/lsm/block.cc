@@ -3,6 +3,7 @@
 #include <lz4.h>
 
 #include <algorithm>
+#include <span>
 #include <cstring>
 
 #include "kit/bytes.h"
@@ -194,6 +195,18 @@ bool BlockItems::load(View raw) {
         keys_.append(parsed.key);
     }
     return true;
+}
+
+void BlockItems::drop_last_value() {
+    items_.back().value = {};
+    const auto kept = std::span(items_).first(items_.size() - 1);
+    Bytes copies;
+    for (const Item& item : kept) copies.append(item.value);
+    values_ = std::move(copies);
+    for (std::size_t at = 0; Item & item : kept) {
+        item.value = View(values_).substr(at, item.value.size());
+        at += item.value.size();
+    }
 }
 
 }  // namespace ashlar::lsm

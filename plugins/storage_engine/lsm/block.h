@@ -70,6 +70,9 @@ public:
     std::size_t size() const { return items_.size(); }
     EntryKey key(std::size_t i) const { return EntryKey{items_[i].token, items_[i].table, key_bytes(i)}; }
     View value(std::size_t i) const { return items_[i].value; }
+    /// Ends the borrowing by copying all values but the last, which becomes a null view. Only the last value of a block
+    /// can be larger than the target size of blocks.
+    void drop_last_value();
 
 private:
     struct Item {
@@ -82,6 +85,7 @@ private:
     View key_bytes(std::size_t i) const { return View(keys_).substr(items_[i].key_at, items_[i].key_size); }
     std::vector<Item> items_;
     Bytes keys_;
+    Bytes values_;  ///< Used only after drop_last_value().
 };
 
 }  // namespace ashlar::lsm

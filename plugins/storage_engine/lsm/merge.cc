@@ -5,6 +5,10 @@
 namespace ashlar::lsm {
 namespace {
 
+/// Once the runs of a merge hold this much in large blocks, further ones are freed, and read again when it is their
+/// turn.
+constexpr std::size_t large_bytes_kept = 4 << 20;
+
 class MergeCursor final : public Cursor {
 public:
     MergeCursor(Merge merge, std::shared_ptr<const void> owner, const std::atomic<bool>* cancelled)
@@ -45,6 +49,7 @@ Result<bool> Merge::next() {
         if (!more) return more;
         here_.pop_back();
         if (*more) live_.push_back(i);
+        if (runs_[i]->large_bytes() != 0) release_if_crowded(*runs_[i]);
     }
     if (live_.empty()) return false;
 
@@ -59,14 +64,33 @@ Result<bool> Merge::next() {
         }
         here_.push_back(i);
     }
+    if (runs_[here_.front()]->is_released())
+        if (auto done = reload(here_.front()); !done) return done.error();
     entry_ = runs_[here_.front()]->entry();
     for (std::size_t n = 1; n < here_.size(); ++n) {
-        auto joined = joiner_.join(key_.table, entry_, runs_[here_[n]]->entry());
+        Run& run = *runs_[here_[n]];
+        if (run.is_released())
+            if (auto done = reload(here_[n]); !done) return done.error();
+        auto joined = joiner_.join(key_.table, entry_, run.entry());
         if (!joined) return joined.error();
         joined_ = std::move(*joined);
         entry_ = joined_;
+        if (run.large_bytes() != 0) run.release();
     }
     return true;
+}
+
+void Merge::release_if_crowded(Run& run) {
+    std::size_t held = 0;
+    for (const auto& each : runs_) held += each->large_bytes();
+    if (held - run.large_bytes() >= large_bytes_kept) run.release();
+}
+
+/// If the entry cannot be read again, only its run moves on, so that the other pieces of the key are not lost.
+Result<void> Merge::reload(std::size_t run) {
+    auto done = runs_[run]->reload();
+    if (!done) here_ = {run};
+    return done;
 }
 
 bool Merge::wanted() const {

@@ -24,6 +24,9 @@ public:
     std::uint64_t bytes() const;
 
 private:
+    void release_if_crowded(Run& run);
+    Result<void> reload(std::size_t run);
+
     std::vector<std::unique_ptr<Run>> runs_;
     std::vector<std::size_t> live_;  ///< runs that stand on an entry
     std::vector<std::size_t> here_;  ///< runs that stand on the current key, or have not begun

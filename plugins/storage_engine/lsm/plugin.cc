@@ -7,10 +7,10 @@
 
 namespace {
 
-// One memtable takes writes, one is being flushed, and the memory of a third is kept for the next one.
+// One memtable takes writes, and by default up to three wait to be flushed (frozen_max).
 constexpr ashlar::Resource lsm_resources[]{{"block_cache_bytes", ashlar::Resource::Kind::memory, 1, 15},
                                            {"index_cache_bytes", ashlar::Resource::Kind::memory, 1, 15},
-                                           {"memtable_bytes", ashlar::Resource::Kind::memory, 3, 25},
+                                           {"memtable_bytes", ashlar::Resource::Kind::memory, 4, 25},
                                            {"disk_reserve_bytes", ashlar::Resource::Kind::disk_reserve}};
 
 }  // namespace

@@ -5,7 +5,15 @@
 
 namespace ashlar::lsm {
 
-Rewrite::Rewrite(EngineContext& context, RewritePlan plan) : context_(context), plan_(std::move(plan)) {}
+Rewrite::Rewrite(EngineContext& context, RewritePlan plan) : context_(context), plan_(std::move(plan)) {
+    // Only a purge consults the other memtables. Holding them would keep them in memory long after they are flushed.
+    if (!plan_.permits.empty()) return;
+    plan_.moment.active = nullptr;
+    if (plan_.moment.version->frozen.empty()) return;
+    auto files_only = std::make_shared<Version>(*plan_.moment.version);
+    files_only->frozen.clear();
+    plan_.moment.version = std::move(files_only);
+}
 
 std::vector<TablePtr> Rewrite::inputs() const {
     std::vector<TablePtr> all = plan_.tables;

@@ -60,10 +60,22 @@ public:
     /// Bytes taken from the disk, or from memory, so far.
     std::uint64_t bytes() const { return bytes_; }
 
+    // A merge has a run for every SSTable of level 0, and cannot afford to keep a large entry in memory for each.
+
+    /// The size of the block that the run holds if that block is large, and otherwise 0.
+    std::size_t large_bytes() const { return large_bytes_; }
+    /// Frees a large block while the run stands on an entry. The key stays valid.
+    virtual void release() {}
+    /// Whether reload() must be called before entry().
+    bool is_released() const { return entry_.data() == nullptr; }
+    /// Reads a released entry again. After an error, next() continues behind that entry.
+    virtual Result<void> reload() { return {}; }
+
 protected:
     EntryKey key_;
     View entry_;
     bool wanted_ = false;
+    std::size_t large_bytes_ = 0;
     std::uint64_t bytes_ = 0;
 };
 

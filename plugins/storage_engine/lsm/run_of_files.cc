@@ -8,6 +8,8 @@ namespace {
 
 /// Of one run on the loop: more would hold up other requests for longer than a worker takes to read it.
 constexpr std::uint64_t loop_run_bytes_max = 64 * 1024;
+/// A block above this size is read without its neighbours, and can be released.
+constexpr std::size_t large_block_bytes = rewrite_readahead.most;
 
 /// The numbers from `first` up to but not including `end`, which are taken from either end.
 struct Remaining {
@@ -40,20 +42,48 @@ public:
                 key_ = items_.key(i);
                 if (span_.past(key_.token)) {
                     entries_ = blocks_ = sections_ = files_ = {};
-                    return false;
+                    return finish();
                 }
                 if (!hidden_.empty() && hidden_.holds_all({key_.token, key_.token})) continue;
                 entry_ = items_.value(i);
                 return true;
             }
-            if (blocks_.empty() && sections_.empty() && files_.empty()) return false;
+            if (blocks_.empty() && sections_.empty() && files_.empty()) return finish();
             if (is_set(span_.cancelled)) return scan_cancelled();
             auto done = !blocks_.empty() ? enter_block() : !sections_.empty() ? enter_section() : enter_file();
             if (!done) return done.error();
         }
     }
 
+    void release() override {
+        if (large_bytes_ == 0) return;
+        items_.drop_last_value();
+        entry_ = items_.value(span_.reverse ? entries_.end : entries_.first - 1);
+        unpin();
+    }
+
+    Result<void> reload() override {
+        auto block = file_->read_block(*index_, block_, Reach::disk);
+        if (!block) return block.error();
+        BlockItems again;
+        if (!again.load(**block) || again.size() != items_.size()) return file_->malformed(*index_, block_);
+        entry_ = again.value(again.size() - 1);
+        pinned_ = std::move(*block);
+        large_bytes_ = pinned_->size();
+        return {};
+    }
+
 private:
+    void unpin() {
+        pinned_ = nullptr;
+        large_bytes_ = 0;
+    }
+
+    bool finish() {
+        unpin();
+        return false;
+    }
+
     /// Whether the span reaches any of these tokens that are not hidden. It may wrongly say yes.
     bool shows(TokenRange tokens) const {
         const TokenRange wanted = span_.tokens();
@@ -90,6 +120,8 @@ private:
         const std::size_t i = blocks_.take(span_.reverse);
         if (!shows(index_->tokens(i))) return {};
         const BlockPlace place = index_->place(i);
+        block_ = i;
+        large_bytes_ = 0;
         pinned_ = cache_ != nullptr ? cache_->find(file_->facts().number, place.offset) : nullptr;
         if (span_.reach != Reach::disk) {
             if (auto done = take_from_memory(i); !done) return done;
@@ -98,9 +130,11 @@ private:
             auto raw = file_->unseal(*index_, i, View(extent_).substr(place.offset - extent_start_, place.bytes));
             if (!raw) return raw.error();
             pinned_ = std::make_shared<const Bytes>(std::move(*raw));
+            if (place.bytes > large_block_bytes) Bytes().swap(extent_);
         }
         bytes_ += place.bytes;
         if (!items_.load(*pinned_)) return file_->malformed(*index_, i);
+        if (pinned_->size() > large_block_bytes && span_.reach == Reach::disk) large_bytes_ = pinned_->size();
         entries_ = {0, items_.size()};
         // The first block may begin before the start.
         while (!entries_.empty() && before_start(items_.key(span_.reverse ? entries_.end - 1 : entries_.first)))
@@ -158,6 +192,7 @@ private:
     const Portion* portion_ = nullptr;
     HiddenTokens hidden_;
     IndexPtr index_;
+    std::size_t block_ = 0;  ///< The number in index_ of the block that items_ describes.
     BlockPtr pinned_;
     BlockItems items_;
 

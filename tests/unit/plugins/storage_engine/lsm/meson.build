@@ -3,6 +3,7 @@ counted_new = static_library('counted_new', 'counted_new.cc', dependencies: plug
 lsm_unit = executable('unit_lsm',
   'engine_test.cc',
   'failing_disk_test.cc',
+  'large_entries_test.cc',
   'levels_test.cc',
   'log_test.cc',
   'manifest_test.cc',
