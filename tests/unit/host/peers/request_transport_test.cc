@@ -1,5 +1,6 @@
 // Well-behaved nodes on real loopback sockets: order, batches, reconnects, limits.
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include <algorithm>
 #include <numeric>
@@ -210,6 +211,27 @@ TEST(RequestTransport, AQueueThatIsFullRefuses) {
     ASSERT_TRUE(wait_for([&] { return b.heard_count() == many; }));
     EXPECT_EQ(b.refs(a.id()), counting(0, many)) << "what was refused was not said, what was taken was";
     ASSERT_TRUE(a.say(b, 1000)) << "room again";
+}
+
+TEST(RequestTransport, AFullQueueNeedsLittleMoreMemoryThanItsLimit) {
+    const auto allocated_bytes = [] {
+        const auto info = ::mallinfo2();
+        return info.uordblks + info.hblkhd;
+    };
+    constexpr std::size_t queue_bytes = 20 << 20;
+    PeerNode a({.node = 1, .limits = {.queue_bytes = queue_bytes}});
+    PeerNode b({.node = 2});
+    ASSERT_TRUE(a.say(b, 0));
+    ASSERT_TRUE(wait_for([&] { return b.heard_count() == 1; }));
+    const Bytes value(1 << 20, 'q');
+    const std::size_t before = allocated_bytes();
+    std::uint64_t sent = 1;
+    a.on_loop([&] {
+        while (a.say_here(b.id(), b.link_at(), sent, value)) ++sent;
+        EXPECT_LT(allocated_bytes(), before + queue_bytes + queue_bytes / 4);
+    });
+    ASSERT_TRUE(wait_for([&] { return b.heard_count() == sent; }));
+    EXPECT_EQ(b.refs(a.id()), counting(0, sent));
 }
 
 TEST(RequestTransport, ASilentConnectionIsKeptAliveBySignsOfLife) {
