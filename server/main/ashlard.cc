@@ -87,7 +87,7 @@ int start(const host::Flags& flags) {
     if (!setup) return refuse_config(setup.error(), service ? &*service : nullptr);
     // Pin the process before any thread starts, so that all threads inherit the CPU set.
     const std::string cores_note = checks ? "" : host::bind_to_cores(setup->config.section("node").text("cores"));
-    host::limit_heaps(setup->memory.limit.bytes);
+    host::limit_heaps(setup->memory.limit.bytes, setup->memory.is_tight);
     const std::size_t descriptors = host::raise_descriptor_limit();
     const host::DescriptorShares shares = host::share_descriptors(setup->config, descriptors, setup->clustered);
     auto meter = std::make_shared<host::Metrics>();
@@ -104,6 +104,7 @@ int start(const host::Flags& flags) {
         return refuse_config(keys.error(), service ? &*service : nullptr);
     if (keys && *keys && setup->clustered)
         if (std::string note = host::owner_note(setup->config, **keys); !note.empty()) setup->warnings.push_back(note);
+    if (std::string note = host::memory_note(setup->memory); !note.empty()) setup->warnings.push_back(note);
     if (checks) return check(*setup, **plugins);
 
     for (const std::string& warning : setup->warnings) log.write(LogLevel::warn, warning);
@@ -111,7 +112,7 @@ int start(const host::Flags& flags) {
         log.write(LogLevel::warn,
                   "listening on a non-loopback address without encryption or authentication, because "
                   "listen.insecure_without_tls is set");
-    for (const std::string& note : {shares.note, cores_note, host::memory_note(setup->memory)})
+    for (const std::string& note : {shares.note, cores_note})
         if (!note.empty()) log.write(LogLevel::warn, note);
     ::umask(0077);
     auto ended = serve({flags, *setup, directory, **plugins, log, *meter, random, descriptors, shares.files, *service,
@@ -132,6 +133,8 @@ int print_memory_plan(const host::Flags& flags) {
     const auto setup = host::read_setup(flags);
     if (!setup) return refuse_config(setup.error());
     std::fputs(host::memory_table(setup->memory).c_str(), stdout);
+    if (const std::string note = host::memory_note(setup->memory); !note.empty())
+        std::fprintf(stderr, "warning: %s\n", note.c_str());
     return 0;
 }
 

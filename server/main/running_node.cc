@@ -135,7 +135,7 @@ private:
     std::optional<TokenAuthenticator> tokens_;
     std::optional<host::DiskProbe> disk_probe_;
     std::optional<host::NodeAlarms> alarms_;
-    host::HeapTrimmer heap_trimmer_{reactor_, setup_.memory.limit.bytes};
+    host::HeapTrimmer heap_trimmer_{reactor_, setup_.memory.limit.bytes, setup_.memory.is_tight};
     NodeInfo info_{setup_,
                    ledger_,
                    host_.node(),

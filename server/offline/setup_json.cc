@@ -31,7 +31,7 @@ std::string setup_json(const host::Setup& setup, const host::TlsKeys* keys, Wall
         kit::text("{\"clustered\": ", setup.clustered,
                   ", \"needs\": {\"descriptors\": ", host::descriptors_needed(config, setup.clustered),
                   ", \"memory_bytes\": ", host::memory_needed(setup.memory),
-                  ", \"memory_remedy\": ", json_text(host::memory_remedy(setup.memory)),
+                  ", \"memory_remedy\": ", json_text(setup.memory.remedy),
                   ", \"disk_reserve_bytes\": ", reserves.empty() ? 0 : config.number(reserves.front()->name),
                   "}, \"memory_limit\": {\"bytes\": ", memory.bytes, ", \"is_of_cgroup\": ", memory.is_of_cgroup, "}");
     if (keys != nullptr) {

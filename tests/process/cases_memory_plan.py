@@ -4,6 +4,7 @@ import collections
 import os
 import random
 import re
+import signal
 import subprocess
 import sys
 import time
@@ -13,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 import manual
 from client import *  # noqa: F403
 from cluster import Cluster
-from harness import ASHLARD, BRIEF, ROOT, SANITIZER, Workspace, clean_environment, plugin_directory, wait_until
+from harness import ASHLARD, BRIEF, ROOT, SANITIZER, Cli, Workspace, clean_environment, plugin_directory, wait_until
 
 sys.path.append(os.path.join(ROOT, "tests", "bench", "workloads"))
 
@@ -55,17 +56,44 @@ class Figures(unittest.TestCase):
         self.assertIn("TLS connections", plan)
         self.assertEqual([name for name in plan if name != "Available" and "| %s |" % name not in text], [])
 
+
+class MemoryCheck(unittest.TestCase):
+    WARNING = "node.memory_bytes is 256 MiB: lower limits.buffer_bytes, or raise node.memory_bytes"
+
+    def node(self, **settings):
+        return self.enterContext(Workspace()).daemon(node__memory_bytes="256 MiB", **settings)
+
+    def reload(self, node, buffer_bytes):
+        node.settings["limits.buffer_bytes"] = buffer_bytes
+        node.write_config()
+        node.process.send_signal(signal.SIGHUP)
+
     def test_a_node_whose_settings_exceed_its_memory_warns_and_serves(self):
-        with Workspace() as workspace:
-            node = workspace.daemon(node__memory_bytes="256 MiB", limits__buffer_bytes="1 GiB").start()
-            node.wait_told("node.memory_bytes is 256 MiB: lower limits.buffer_bytes")
-            with Store(node.client_port) as store:
-                store.put(PutRequest(table="default", key=b"key", value=b"value"))
+        node = self.node(limits__buffer_bytes="1 GiB").start()
+        node.wait_told(self.WARNING)
+        with Store(node.client_port) as store:
+            store.put(PutRequest(table="default", key=b"key", value=b"value"))
+
+    def test_the_commands_that_inspect_a_configuration_give_the_same_warning(self):
+        node = self.node(limits__buffer_bytes="1 GiB")
+        node.write_config()
+        plan = subprocess.run([ASHLARD, "--config", node.config, "--memory-plan"], capture_output=True, env=clean_environment())
+        for printed in (plan, Cli(endpoints="127.0.0.1:1")("config", "check", node.config, "--ashlard", ASHLARD)):
+            self.assertEqual(printed.returncode, 0)
+            self.assertIn(self.WARNING, printed.stderr.decode())
+
+    def test_a_reload_repeats_the_check(self):
+        node = self.node().start()
+        self.reload(node, "80 MiB")
+        node.wait_told("node.memory_bytes is 256 MiB: restart the node")
+        self.reload(node, "1 GiB")
+        node.wait_told(self.WARNING)
+        self.assertNotIn("require a restart", node.log(), "the operator has changed no setting that needs one")
 
 
 @unittest.skipUnless(SANITIZER == "none", "a sanitizer multiplies the memory")
 class AllAtOnce(unittest.TestCase):
-    """Three nodes, each in a cgroup with 256 MiB, and clients that together ask for several times that."""
+    """Three nodes, each in a cgroup with little memory, and clients that together ask for several times that much."""
 
     long = True
     CLIENTS_OF_A_KIND, SECONDS = 6, 6 if BRIEF else 20
@@ -73,9 +101,9 @@ class AllAtOnce(unittest.TestCase):
     # A node that has no memory refuses a request. On a busy machine it may also time out, or find its send queues full.
     UNDER_LOAD = (constants.ERROR_OVERLOADED, constants.ERROR_TIMED_OUT, constants.ERROR_UNAVAILABLE)
 
-    def start(self, **settings):
+    def start(self, mebibytes, **settings):
         try:
-            launchers = [self.enterContext(memory_limit(256 * MEBIBYTE, "n%d" % number)) for number in range(3)]
+            launchers = [self.enterContext(memory_limit(mebibytes * MEBIBYTE, "n%d" % number)) for number in range(3)]
         except InvalidRun:
             self.skipTest("no cgroup with a memory limit can be created here")
         self.cluster = Cluster(self.enterContext(Workspace()), 3, limits__frame_timeout="1 h", **settings)
@@ -101,6 +129,11 @@ class AllAtOnce(unittest.TestCase):
         def multi_get(store, names):
             return store.multi_get(MultiGetRequest(table="default", keys=names, options=self.OPTIONS)).items
 
+        def large_puts(store):
+            # Concurrent writes leave siblings, and a key whose siblings would exceed 8 MiB refuses the write as invalid.
+            is_shared = value_bytes * 2 * self.CLIENTS_OF_A_KIND < 8 * MEBIBYTE
+            return multi_put(store, keys if is_shared else [key + os.urandom(8) for key in keys], value)
+
         def replace_siblings(store):
             key = b"changing %d" % random.randrange(1 << 30)
             return [put(store, key, overwrite=number == 0)[0] for number in range(siblings // 3 + 1)]
@@ -109,7 +142,7 @@ class AllAtOnce(unittest.TestCase):
             for key in keys + crowded * siblings:
                 put(store, key)
         return {
-            "large puts": lambda store: multi_put(store, keys, value),
+            "large puts": large_puts,
             "small puts": lambda store: multi_put(store, small_keys, small),
             "large gets": lambda store: multi_get(store, keys),
             "sibling puts": replace_siblings,
@@ -135,9 +168,9 @@ class AllAtOnce(unittest.TestCase):
                 time.sleep(0.05)  # A node whose buffers are full may close connections.
         return errors
 
-    def survive(self, value_bytes, siblings, served, **settings):
+    def survive(self, value_bytes, siblings, served, mebibytes=256, **settings):
         """`served` is `all` if an idle node has room for every item of a batch, and otherwise `any`."""
-        self.start(**settings)
+        self.start(mebibytes, **settings)
         requests = self.requests(value_bytes, siblings)
         end = time.monotonic() + self.SECONDS
         # The first node gets two thirds of the clients.
@@ -150,7 +183,7 @@ class AllAtOnce(unittest.TestCase):
             self.assertNotIn("of memory, but", node.log())
         peaks = [node.resident_kib(most=True) // 1024 for node in self.cluster.daemons]
         print("peak resident MiB: %s; items by error code: %s" % (peaks, dict(errors)), file=sys.stderr)
-        self.assertLess(max(peaks), 256)
+        self.assertLess(max(peaks), 0.9 * mebibytes, "the kernel needs some of the limit, for sockets and the page cache")
         self.assertLessEqual(set(errors), {None, *self.UNDER_LOAD})
         self.assertGreater(errors[None], 0)
         self.assertGreater(errors[constants.ERROR_OVERLOADED], 0, "the load did not reach any limit")
@@ -164,3 +197,7 @@ class AllAtOnce(unittest.TestCase):
 
     def test_with_entries_of_400_kibibytes(self):
         self.survive(400_000, siblings=4, served=any, limits__entry_bytes="400KiB", limits__siblings_refuse=5, limits__siblings_warn=5)
+
+    def test_with_entries_of_4_mebibytes_and_the_least_memory_that_they_fit_into(self):
+        # A key can hold two such values, and each of the crowded keys does.
+        self.survive(4_000_000, siblings=2, served=any, mebibytes=384, limits__entry_bytes="4MiB")

@@ -99,7 +99,7 @@ Check check_memory(const NodeSettings& settings, const Service& service) {
               whose + mebibytes(allowed) + "; the node is configured to use up to " + mebibytes(settings.memory_bytes)};
     if (settings.memory_bytes <= allowed) return out;
     out.harm = "Under load, the node can run out of memory and be killed by the kernel.";
-    out.remedy = settings.memory_remedy + ", or give the node more memory";
+    out.remedy = settings.memory_remedy + (settings.memory_remedy.empty() ? "" : ", or ") + "give the node more memory";
     return out;
 }
 

@@ -14,10 +14,10 @@ std::uint64_t heaps_for(std::uint64_t memory_bytes, std::uint64_t cores) {
     return heaps < 8 * cores ? heaps : 0;
 }
 
-void limit_heaps([[maybe_unused]] std::uint64_t memory_bytes) {
+void limit_heaps([[maybe_unused]] std::uint64_t memory_bytes, [[maybe_unused]] bool is_tight) {
 #ifdef __GLIBC__
     // The library would raise this threshold, and then leave the holes of large entries in its heaps.
-    if (memory_bytes < tight_memory_bytes) {
+    if (is_tight) {
         ::mallopt(M_MMAP_THRESHOLD, 384 << 10);
         ::mallopt(M_TRIM_THRESHOLD, 4 << 20);
     }

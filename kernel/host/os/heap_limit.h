@@ -8,14 +8,11 @@
 
 namespace ashlar::host {
 
-/// Below this amount of memory, what the C library keeps for later could exhaust the node's limit.
-inline constexpr std::uint64_t tight_memory_bytes = 512 << 20;
-
 /// Returns one heap per 64 MiB of memory but at least two, or 0 if the library's own limit for `cores` is no higher.
 std::uint64_t heaps_for(std::uint64_t memory_bytes, std::uint64_t cores);
 
-/// Applies heaps_for(), unless the environment sets a limit. With little memory, it also keeps large allocations out of
-/// the heaps. Call it before the worker threads start.
-void limit_heaps(std::uint64_t memory_bytes);
+/// Applies heaps_for(), unless the environment sets a limit. If memory is tight (see MemoryPlan::is_tight), it also
+/// keeps large allocations out of the heaps. Call it before the worker threads start.
+void limit_heaps(std::uint64_t memory_bytes, bool is_tight);
 
 }  // namespace ashlar::host

@@ -14,8 +14,8 @@ namespace ashlar::host {
 
 class HeapTrimmer {
 public:
-    /// `memory_bytes` is all the memory that the node may use.
-    HeapTrimmer(Reactor& reactor, std::uint64_t memory_bytes);
+    /// `memory_bytes` is all the memory that the node may use, and `is_tight` comes from its MemoryPlan.
+    HeapTrimmer(Reactor& reactor, std::uint64_t memory_bytes, bool is_tight);
 
 private:
     /// The resident memory in bytes that the process had after the last trim, or the least that it has had since.
@@ -23,7 +23,8 @@ private:
 
     void schedule(Baseline baseline);
 
-    Duration interval_;
+    std::uint64_t memory_bytes_;
+    bool is_tight_;
     JobThread<Baseline> thread_;
     Timer timer_;
 };

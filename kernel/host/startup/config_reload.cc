@@ -35,6 +35,11 @@ constexpr std::array<std::string_view, 17> may_change{
     "security.revoked",
 };
 
+/// Whether the operator has not set the value. The node may have lowered it.
+bool is_default(const Config::Entry& entry) {
+    return entry.origin == "default" || entry.origin.starts_with("default, ");
+}
+
 }  // namespace
 
 ConfigReload::ConfigReload(Reactor& reactor, const Flags& flags, Setup& running, std::size_t descriptors, Log& log,
@@ -90,7 +95,8 @@ void ConfigReload::apply_settings(Read& again) {
         const std::string before = running_.config.entry(entry.name).text;
         if (entry.text == before) continue;
         if (std::find(may_change.begin(), may_change.end(), entry.name) == may_change.end()) {
-            waiting.push_back(entry.name);
+            // A default that a start would now lower differently is not a change that the operator is waiting for.
+            if (!is_default(entry) || !is_default(running_.config.entry(entry.name))) waiting.push_back(entry.name);
             continue;
         }
         running_.config.take(entry.name, read.config);
@@ -107,6 +113,15 @@ void ConfigReload::apply_settings(Read& again) {
     else
         log_.write_fields(LogLevel::info, "the configuration was reloaded: " + taken, {{"audit", "config"}});
     if (!waiting.empty()) log_.write(LogLevel::warn, "these changes require a restart: " + kit::joined(waiting));
+    check_memory(read.memory);
+}
+
+/// The node keeps most of its pools until it restarts, so the new settings must fit both before and after that.
+void ConfigReload::check_memory(const MemoryPlan& after_restart) {
+    std::string note = memory_note(after_restart);
+    if (note.empty())
+        note = memory_note(plan_in_effect(running_.config, running_.memory, after_restart.limit, running_.clustered));
+    if (!note.empty()) log_.write(LogLevel::warn, note);
 }
 
 }  // namespace ashlar::host

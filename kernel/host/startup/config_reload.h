@@ -2,7 +2,8 @@
 //
 // A separate thread reads and validates the files, including the TLS credentials, as a start would. If there is any
 // error, nothing changes. Otherwise the settings that can change at run time take effect, and the log names those that
-// need a restart. Use the class only on the event loop, and keep it alive while the loop runs.
+// need a restart. The memory check of a start is repeated. Use the class only on the event loop, and keep it alive
+// while the loop runs.
 #pragma once
 
 #include <functional>
@@ -44,6 +45,7 @@ private:
     };
     Result<Read> read(const PluginRegistry& registry) const;
     void apply_settings(Read& again);
+    void check_memory(const MemoryPlan& after_restart);
 
     const Flags& flags_;
     Setup& running_;

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "host/config/limits.h"
+#include "kit/joined.h"
 #include "kit/text.h"
 #include "request/memory_pools.h"
 #include "wire/frame.h"
@@ -34,13 +35,19 @@ struct PoolRule {
         const std::uint64_t share = small / step * (scale / mebibyte) / (small_node_bytes / mebibyte);
         return std::min(wanted, std::max(share, least / step) * step);
     }
-    std::uint64_t bytes_at(std::uint64_t scale) const {
-        return static_cast<std::uint64_t>(cost * static_cast<double>(amount_at(scale)));
+    std::uint64_t bytes_of(std::uint64_t amount) const {
+        return static_cast<std::uint64_t>(cost * static_cast<double>(amount));
     }
+    std::uint64_t bytes_at(std::uint64_t scale) const { return bytes_of(amount_at(scale)); }
 };
 
 std::uint64_t amount_of(const Config& config, const std::string& setting) {
     return static_cast<std::uint64_t>(config.number(setting));
+}
+
+/// Returns the size of a key with as many siblings as are allowed.
+std::uint64_t largest_entry_of(const port::Limits& limits) {
+    return std::clamp(std::uint64_t{limits.entry_bytes} * limits.siblings_refuse, mebibyte, wire::entry_bytes_max);
 }
 
 /// The table of all pools. At the scale of a small node, those of a cluster's node with `lsm` add up to 256 MiB.
@@ -52,9 +59,7 @@ std::vector<PoolRule> pool_rules(const Config& config, std::uint64_t memory, boo
     const port::Limits limits = node_limits(config);
     const PeerLimits peers = peer_limits(config);
     const bool has_tls = config.section("security").text("mode") != "off";
-    // The size of a key with as many siblings as are allowed.
-    const std::uint64_t largest_entry =
-        std::clamp(std::uint64_t{limits.entry_bytes} * limits.siblings_refuse, mebibyte, wire::entry_bytes_max);
+    const std::uint64_t largest_entry = largest_entry_of(limits);
     // Each thread may hold such a key, because an entry can be counted against a budget only after it has been read.
     const auto reading_threads = [&](std::string setting, std::uint64_t small_bytes) {
         return sized_by("Reading threads", std::move(setting), static_cast<double>(largest_entry),
@@ -112,20 +117,80 @@ std::uint64_t engine_share(const Resource& use, std::uint64_t wanted, std::uint6
     return std::max(memory / 4, memory * use.percent / 100);
 }
 
-/// Returns the largest scale at which the pools fit. The scale is at least a quarter of the memory, so that one
-/// oversized setting causes a warning instead of starving all other pools.
+std::uint64_t sum_at(const std::vector<PoolRule>& rules, std::uint64_t scale) {
+    std::uint64_t sum = 0;
+    for (const PoolRule& rule : rules) sum += rule.bytes_at(scale);
+    return sum;
+}
+
+/// The scale has a lower bound, so that one oversized setting causes a warning instead of starving all other pools.
+std::uint64_t least_scale(std::uint64_t memory) {
+    return memory / 4 / mebibyte * mebibyte;
+}
+
+/// Returns the largest scale at which the pools fit.
 std::uint64_t largest_scale(const std::vector<PoolRule>& rules, std::uint64_t memory) {
-    std::uint64_t low = memory / 4 / mebibyte, high = 64 * (memory / mebibyte);
+    std::uint64_t low = least_scale(memory) / mebibyte, high = 64 * (memory / mebibyte);
     while (low < high) {
         const std::uint64_t middle = high - (high - low) / 2;
-        std::uint64_t sum = 0;
-        for (const PoolRule& rule : rules) sum += rule.bytes_at(middle * mebibyte);
-        if (sum <= memory)
+        if (sum_at(rules, middle * mebibyte) <= memory)
             low = middle;
         else
             high = middle - 1;
     }
     return low * mebibyte;
+}
+
+/// Lowers a setting to `amount`, unless the operator has set it.
+void lower_default(Config& config, const std::string& setting, std::uint64_t amount, bool counts_bytes,
+                   std::uint64_t memory) {
+    if (config.entry(setting).origin != "default" || amount_of(config, setting) <= amount) return;
+    config.lower(setting, static_cast<std::int64_t>(amount), kit::text("to fit ", memory / mebibyte, " MiB of memory"),
+                 counts_bytes ? kit::text(amount / mebibyte, " MiB") : "");
+}
+
+/// How much of its usual memory the engine gets, as a divisor.
+enum class EnginePart { whole = 1, half = 2 };
+
+/// Lowers the settings of unused engines too, because a restore or a conversion may open them.
+void lower_engine_defaults(Config& config, std::uint64_t memory, EnginePart part) {
+    for (const Config::Entry& entry : config.entries()) {
+        const Resource* use = entry.resource;
+        if (use == nullptr || use->kind != Resource::Kind::memory || use->percent == 0) continue;
+        const std::uint64_t wanted = amount_of(config, entry.name) * use->copies;
+        const std::uint64_t share = std::min(wanted, engine_share(*use, wanted, memory)) / static_cast<unsigned>(part);
+        if (share == wanted) continue;
+        lower_default(config, entry.name, std::max(share / use->copies / mebibyte * mebibyte, mebibyte), true, memory);
+    }
+}
+
+/// Returns the sum of the pools if all those outside the engine are as small as they may be.
+std::uint64_t least_needed(Config config, std::uint64_t memory, bool clustered, EnginePart part) {
+    lower_engine_defaults(config, memory, part);
+    return sum_at(pool_rules(config, memory, clustered), least_scale(memory));
+}
+
+/// Names the operator's settings that keep the pools from fitting. It finds them by trying each one's default, and
+/// lists those that save the most until their savings would be enough.
+std::string remedy_for(const Config& config, const ConfigSchema& schema, std::uint64_t memory, bool clustered) {
+    const Config defaults = std::move(*Config::make(schema, {}));
+    const std::uint64_t needed = least_needed(config, memory, clustered, EnginePart::half);
+    std::vector<std::pair<std::uint64_t, std::string>> savings;
+    for (const Config::Entry& entry : config.entries()) {
+        if (entry.origin == "default" || config.number(entry.name) <= 0) continue;
+        Config without = config;
+        without.take(entry.name, defaults);
+        const std::uint64_t needed_without = least_needed(std::move(without), memory, clustered, EnginePart::half);
+        if (needed_without < needed) savings.emplace_back(needed - needed_without, entry.name);
+    }
+    std::ranges::sort(savings, std::greater{});
+    std::vector<std::string> names;
+    for (std::uint64_t saved = 0; const auto& [bytes, name] : savings) {
+        if (saved + memory >= needed) break;
+        names.push_back(name);
+        saved += bytes;
+    }
+    return names.empty() ? "" : "lower " + kit::joined(names);
 }
 
 std::uint64_t rounded_mebibytes(std::uint64_t bytes) {
@@ -134,35 +199,42 @@ std::uint64_t rounded_mebibytes(std::uint64_t bytes) {
 
 }  // namespace
 
-MemoryPlan fit_memory(Config& config, const MemoryLimit& limit, bool clustered) {
-    const auto lower = [&](const std::string& setting, std::uint64_t amount, bool counts_bytes) {
-        if (config.entry(setting).origin != "default" || amount_of(config, setting) <= amount) return;
-        config.lower(setting, static_cast<std::int64_t>(amount),
-                     kit::text("to fit ", limit.bytes / mebibyte, " MiB of memory"),
-                     counts_bytes ? kit::text(amount / mebibyte, " MiB") : "");
+MemoryPlan fit_memory(Config& config, const ConfigSchema& schema, const MemoryLimit& limit, bool clustered) {
+    MemoryPlan plan{limit, {}};
+    plan.is_tight = limit.bytes < 1024 * largest_entry_of(node_limits(config));
+    // The engine gives up half of its memory if that is the only way to make the pools fit.
+    const auto fits = [&](EnginePart part) {
+        return least_needed(config, limit.bytes, clustered, part) <= limit.bytes;
     };
-    // Lower the settings of unused engines too, because a restore or a conversion may open them.
-    for (const Config::Entry& entry : config.entries()) {
-        const Resource* use = entry.resource;
-        if (use == nullptr || use->kind != Resource::Kind::memory || use->percent == 0) continue;
-        const std::uint64_t share = engine_share(*use, amount_of(config, entry.name) * use->copies, limit.bytes);
-        lower(entry.name, std::max<std::uint64_t>(share / use->copies / mebibyte, 1) * mebibyte, true);
-    }
+    const bool needs_half = !fits(EnginePart::whole), half_is_enough = !needs_half || fits(EnginePart::half);
+    if (!half_is_enough) plan.remedy = remedy_for(config, schema, limit.bytes, clustered);
+    lower_engine_defaults(config, limit.bytes, needs_half && half_is_enough ? EnginePart::half : EnginePart::whole);
     const std::vector<PoolRule> rules = pool_rules(config, limit.bytes, clustered);
     const std::uint64_t scale = largest_scale(rules, limit.bytes);
     const std::uint64_t connections_wanted = amount_of(config, "limits.connections");
-    MemoryPlan plan{limit, {}};
     for (const PoolRule& rule : rules) {
         plan.pools.push_back({rule.name, rule.setting, rule.bytes_at(scale)});
         if (rule.result != nullptr)
             plan.*rule.result = rule.amount_at(scale);
         else if (rule.small != 0)
-            lower(rule.setting, rule.amount_at(scale), rule.counts_bytes());
+            lower_default(config, rule.setting, rule.amount_at(scale), rule.counts_bytes(), limit.bytes);
     }
     // One address keeps its share of the connections, or it could take all of them.
     const std::string per_address = "limits.connections_per_address";
-    lower(per_address, amount_of(config, per_address) * amount_of(config, "limits.connections") / connections_wanted,
-          false);
+    lower_default(config, per_address,
+                  amount_of(config, per_address) * amount_of(config, "limits.connections") / connections_wanted, false,
+                  limit.bytes);
+    return plan;
+}
+
+MemoryPlan plan_in_effect(const Config& config, const MemoryPlan& started, const MemoryLimit& limit, bool clustered) {
+    MemoryPlan plan = started;
+    plan.limit = limit;
+    plan.pools.clear();
+    for (const PoolRule& rule : pool_rules(config, limit.bytes, clustered))
+        plan.pools.push_back(
+            {rule.name, rule.setting, rule.bytes_of(rule.result ? started.*rule.result : rule.wanted)});
+    plan.remedy = memory_needed(plan) <= limit.bytes ? "" : "restart the node so that it resizes its pools";
     return plan;
 }
 
@@ -172,24 +244,18 @@ std::uint64_t memory_needed(const MemoryPlan& plan) {
     return sum;
 }
 
-std::string memory_remedy(const MemoryPlan& plan) {
-    // Every plan has at least two pools with a setting.
-    std::vector<MemoryPlan::Pool> pools = plan.pools;
-    std::erase_if(pools, [](const MemoryPlan::Pool& pool) { return pool.setting.empty(); });
-    std::ranges::stable_sort(pools, std::greater{}, &MemoryPlan::Pool::bytes);
-    return kit::text("lower ", pools[0].setting, " and ", pools[1].setting);
-}
-
 std::string memory_note(const MemoryPlan& plan) {
     const MemoryLimit& limit = plan.limit;
     if (memory_needed(plan) <= limit.bytes) return {};
     const char* whose = limit.is_share       ? "node.memory_bytes is "
                         : limit.is_of_cgroup ? "this process is limited to "
                                              : "this machine has ";
+    const char* more_memory = limit.is_share       ? "raise node.memory_bytes"
+                              : limit.is_of_cgroup ? "raise MemoryMax or MemoryHigh (systemctl edit ashlard)"
+                                                   : "add memory";
     return kit::text("the settings may use ", (memory_needed(plan) + mebibyte - 1) / mebibyte, " MiB of memory, but ",
-                     whose, limit.bytes / mebibyte,
-                     " MiB: ", limit.is_of_cgroup ? "raise MemoryMax or MemoryHigh (systemctl edit ashlard), or " : "",
-                     memory_remedy(plan), ". `ashlard --memory-plan` shows the details");
+                     whose, limit.bytes / mebibyte, " MiB: ", plan.remedy, plan.remedy.empty() ? "" : ", or ",
+                     more_memory, ". `ashlard --memory-plan` shows the details");
 }
 
 std::string memory_table(const MemoryPlan& plan) {

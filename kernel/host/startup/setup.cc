@@ -111,7 +111,7 @@ Result<Setup> judged(const Written& written, PluginRegistry registry) {
             "security.revoked has an unusually long entry. If that is a token or a fingerprint, it revokes nothing: "
             "use the token's ID or the certificate's serial number");
     mistakes += check_all(setup);
-    setup.memory = fit_memory(setup.config, memory_share(setup.config), setup.clustered);
+    setup.memory = fit_memory(setup.config, schema, memory_share(setup.config), setup.clustered);
     if (mistakes.empty()) return setup;
     if (mistakes.back() == '\n') mistakes.pop_back();
     return fail(Code::invalid_request, mistakes);

@@ -41,9 +41,8 @@ TEST(MemoryLimit, ACgroupV1LimitApplies) {
     EXPECT_EQ(limit.bytes, 100 * mib);
 }
 
-/// A configuration with an engine that declares its memory as `lsm` does, and with one that declares it as `memory`
-/// does.
-Config config_with(std::initializer_list<std::pair<const char*, const char*>> given = {}) {
+/// A schema with an engine that declares its memory as `lsm` does, and with one that declares it as `memory` does.
+ConfigSchema schema_with_engines() {
     constexpr std::int64_t most = 1ll << 50;
     static constexpr SettingSpec tree[]{{"blocks", SettingType::bytes, "256 MiB", 1, most, nullptr, "A cache."},
                                         {"indexes", SettingType::bytes, "64 GiB", 1, most, nullptr, "A cache."},
@@ -51,20 +50,29 @@ Config config_with(std::initializer_list<std::pair<const char*, const char*>> gi
                                         {"file", SettingType::bytes, "900 MiB", 1, most, nullptr, "A file."}};
     static constexpr Resource of_tree[]{{"blocks", Resource::Kind::memory, 1, 15},
                                         {"indexes", Resource::Kind::memory, 1, 15},
-                                        {"memtable", Resource::Kind::memory, 3, 25}};
+                                        {"memtable", Resource::Kind::memory, 4, 25}};
     static constexpr SettingSpec map[]{{"data", SettingType::bytes, "1 GiB", 1, most, nullptr, "The data."},
                                        {"fixed", SettingType::bytes, "2 MiB", 1, most, nullptr, "A buffer."}};
     static constexpr Resource of_map[]{{"data", Resource::Kind::memory, 1, 50}, {"fixed", Resource::Kind::memory}};
     ConfigSchema schema = kernel_schema();
     schema.push_back({"storage_engine.tree", "An engine.", tree, {}, resources_in(of_tree)});
     schema.push_back({"storage_engine.map", "An engine.", map, {}, resources_in(of_map)});
+    return schema;
+}
+
+const ConfigSchema& test_schema() {
+    static const ConfigSchema schema = schema_with_engines();
+    return schema;
+}
+
+Config config_with(std::initializer_list<std::pair<const char*, const char*>> given = {}) {
     std::vector<WrittenSetting> written{{"storage_engine.use", "tree", "command line", false}};
     for (const auto& [name, text] : given) written.push_back({name, text, "command line", false});
-    return std::move(*Config::make(schema, written));
+    return std::move(*Config::make(test_schema(), written));
 }
 
 MemoryPlan fit_into(Config& config, std::uint64_t mebibytes, bool clustered = true) {
-    return fit_memory(config, {mebibytes * mib, true}, clustered);
+    return fit_memory(config, test_schema(), {mebibytes * mib, true}, clustered);
 }
 
 TEST(MemoryPlan, TheDefaultsFitEveryMemoryFrom256Mebibytes) {
@@ -81,7 +89,8 @@ TEST(MemoryPlan, TheDefaultsFitEveryMemoryFrom256Mebibytes) {
 
 TEST(MemoryPlan, TheLargestEntriesFitEveryMemoryFrom512MebibytesAndCauseAWarningWith256) {
     Config small = config_with({{"limits.entry_bytes", "400 KiB"}});
-    EXPECT_NE(memory_note(fit_into(small, 256)).find("lower limits.siblings_refuse"), std::string::npos);
+    EXPECT_NE(memory_note(fit_into(small, 256)).find("MiB: lower limits.entry_bytes, or raise MemoryMax"),
+              std::string::npos);
     for (std::uint64_t memory = 512; memory < 2'000'000; memory += memory / 20) {
         Config config = config_with({{"limits.entry_bytes", "4 MiB"}});
         ASSERT_EQ(memory_note(fit_into(config, memory)), "");
@@ -93,7 +102,7 @@ TEST(MemoryPlan, TheSumIsThatOfTheSettingsThatTheNodeUses) {
     const MemoryPlan plan = fit_into(config, 256);
     const auto bytes = [&](const std::string& setting) { return static_cast<std::uint64_t>(config.number(setting)); };
     const std::uint64_t engine = bytes("storage_engine.tree.blocks") + bytes("storage_engine.tree.indexes") +
-                                 3 * bytes("storage_engine.tree.memtable");
+                                 4 * bytes("storage_engine.tree.memtable");
     const std::uint64_t requests = bytes("limits.requests_in_flight") * 24 * 1024;
     const std::uint64_t threads = (bytes("threads.read") + bytes("threads.background_read")) * mib;
     EXPECT_EQ(memory_needed(plan), 40 * mib + engine + requests + threads + bytes("limits.buffer_bytes") +
@@ -131,7 +140,7 @@ TEST(MemoryPlan, AnOrdinaryMachineKeepsEveryDefaultButTheOpenEndedOne) {
 TEST(MemoryPlan, TheEngineGetsItsDeclaredShares) {
     Config small = config_with(), medium = config_with();
     fit_into(small, 256);
-    EXPECT_EQ(small.entry("storage_engine.tree.memtable").text, "8 MiB");
+    EXPECT_EQ(small.entry("storage_engine.tree.memtable").text, "6 MiB");
     EXPECT_EQ(small.entry("storage_engine.map.data").text, "51 MiB") << "a conversion may open an unused engine";
     EXPECT_EQ(small.entry("storage_engine.map.fixed").origin, "default");
     EXPECT_EQ(small.entry("storage_engine.tree.file").origin, "default");
@@ -151,9 +160,46 @@ TEST(MemoryPlan, DefaultsMakeRoomForTheOperatorsSettings) {
 TEST(MemoryPlan, AnOversizedSettingIsNamedInAWarningAndStarvesNoOtherPool) {
     Config config = config_with({{"storage_engine.tree.blocks", "32 GiB"}});
     const MemoryPlan plan = fit_into(config, 32'768);
-    EXPECT_EQ(memory_remedy(plan), "lower storage_engine.tree.blocks and storage_engine.tree.indexes");
+    EXPECT_EQ(plan.remedy, "lower storage_engine.tree.blocks");
     EXPECT_NE(memory_note(plan).find("of memory, but this process is limited to 32768 MiB"), std::string::npos);
     EXPECT_EQ(config.entry("limits.requests_in_flight").origin, "default");
+}
+
+TEST(MemoryPlan, TheRemedyNamesOnlyTheOperatorsSettingsThatPreventAFit) {
+    Config two = config_with({{"limits.buffer_bytes", "200 MiB"},
+                              {"limits.peer_queue_bytes", "128 MiB"},
+                              {"limits.scan_bytes", "2 MiB"},
+                              {"threads.read", "2"}});
+    EXPECT_EQ(fit_into(two, 256).remedy, "lower limits.peer_queue_bytes, limits.buffer_bytes");
+    Config few_siblings =
+        config_with({{"limits.entry_bytes", "4 MiB"}, {"limits.siblings_refuse", "2"}, {"limits.siblings_warn", "2"}});
+    EXPECT_EQ(fit_into(few_siblings, 256).remedy, "lower limits.entry_bytes");
+    Config defaults = config_with();
+    EXPECT_NE(memory_note(fit_into(defaults, 64)).find("64 MiB: raise MemoryMax"), std::string::npos);
+}
+
+TEST(MemoryPlan, TheEngineGivesUpHalfOfItsMemoryOnlyIfThePoolsThenFit) {
+    Config raised = config_with({{"limits.buffer_bytes", "500 MiB"}});
+    EXPECT_EQ(memory_note(fit_into(raised, 1024)), "");
+    EXPECT_EQ(raised.entry("storage_engine.tree.blocks").text, "128 MiB");
+    Config oversized = config_with({{"limits.buffer_bytes", "1 GiB"}});
+    EXPECT_NE(memory_note(fit_into(oversized, 1024)), "");
+    EXPECT_EQ(oversized.entry("storage_engine.tree.blocks").origin, "default");
+}
+
+TEST(MemoryPlan, AReloadedSettingIsAddedToThePoolsThatTheNodeStartedWith) {
+    Config config = config_with();
+    const MemoryPlan started = fit_into(config, 256);
+    EXPECT_EQ(memory_needed(plan_in_effect(config, started, started.limit, true)), memory_needed(started));
+    config.take("limits.buffer_bytes", config_with({{"limits.buffer_bytes", "40 MiB"}}));
+    EXPECT_NE(memory_note(plan_in_effect(config, started, started.limit, true)).find("restart"), std::string::npos);
+}
+
+TEST(MemoryPlan, WhetherMemoryIsTightDependsOnTheLargestEntry) {
+    Config small = config_with(), plain = config_with(), large = config_with({{"limits.entry_bytes", "4 MiB"}});
+    EXPECT_TRUE(fit_into(small, 512).is_tight);
+    EXPECT_FALSE(fit_into(plain, 2048).is_tight);
+    EXPECT_TRUE(fit_into(large, 2048).is_tight);
 }
 
 TEST(MemoryPlan, TheBudgetForLargeEntriesGrowsWithTheirLimitAndIgnoresALowRequestLimit) {
