@@ -101,7 +101,7 @@ struct Descriptor {
     std::uint64_t capabilities;      ///< Capability bits
     const SettingSpec* settings;     ///< settings_count of them
     /// A new instance (a pointer to the contract class of the kind), or nullptr with *error filled.
-    /// Called once, on the main thread, before the event loop starts; may use the disk and may take long.
+    /// Called on the main thread, before the event loop starts; may take long. Only an engine is created just once.
     void* (*create)(Host* host, const Settings* settings, Error* error) noexcept;
     void (*destroy)(void* instance) noexcept;
 

@@ -22,6 +22,7 @@
 #include "host/os/cores.h"
 #include "host/os/heap_limit.h"
 #include "host/os/process_limits.h"
+#include "host/plugins/plugin_faults.h"
 #include "host/security/key_files.h"
 #include "host/startup/data_check.h"
 #include "host/startup/descriptor_shares.h"
@@ -85,6 +86,8 @@ int start(const host::Flags& flags) {
     if (!checks) service.emplace();
     auto setup = host::read_setup(flags);
     if (!setup) return refuse_config(setup.error(), service ? &*service : nullptr);
+    host::name_plugins_at_invariants(setup->registry, ASHLAR_BUNDLED_PLUGINS);
+    if (!checks) host::detach_plugins(*setup);
     // Pin the process before any thread starts, so that all threads inherit the CPU set.
     const std::string cores_note = checks ? "" : host::bind_to_cores(setup->config.section("node").text("cores"));
     host::limit_heaps(setup->memory.limit.bytes, setup->memory.is_tight);
@@ -160,6 +163,7 @@ int print_whole(const host::Flags& flags, std::string (*make)(const host::Config
 int run_program(int count, char** arguments) {
     host::hold_standard_descriptors();
     host::ignore_stray_signals();
+    host::name_crashing_plugins();
     auto flags = host::parse_flags({arguments + 1, arguments + count});
     if (!flags) {
         ServiceManager service;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "host/files/remove_tree.h"
 #include "host/startup/data_check.h"
 #include "kit/text.h"
 #include "ledger/stored_engine.h"
@@ -12,18 +13,8 @@
 namespace ashlar::server {
 namespace {
 
+using host::remove_tree;
 using ledger::StoredEngine;
-
-/// Removes a path recursively. A symbolic link is never followed, because the first remove() deletes the link itself.
-Result<void> remove_tree(Disk& disk, const std::string& path) {
-    const auto removed = disk.remove(path);
-    if (removed || removed.error().code == Code::not_found) return {};
-    const auto names = disk.list(path);
-    if (!names) return removed;
-    for (const std::string& name : *names)
-        if (auto below = remove_tree(disk, path + "/" + name); !below) return below;
-    return disk.remove(path);
-}
 
 /// Whether a name in engine/ is kept when the old engine's files are deleted. Backup checkpoints are not kept.
 bool outlives_engine(const std::string& name) {

@@ -43,8 +43,7 @@ std::string setup_json(const host::Setup& setup, const host::TlsKeys* keys, Wall
     }
     if (const auto stored = host::stored_node(config))
         out += kit::text(", \"stored\": {\"cluster\": ", json_text(stored->cluster),
-                         ", \"name\": ", json_text(stored->name), ", \"has_ring\": ", stored->agreed.epoch().value != 0,
-                         "}");
+                         ", \"name\": ", json_text(stored->name), ", \"has_ring\": ", stored->has_ring, "}");
     out += ", \"settings\": {";
     bool is_first = true;
     for (const host::Config::Entry& entry : config.entries()) {

@@ -5,7 +5,7 @@ import subprocess
 import unittest
 
 from client import *  # noqa: F403
-from harness import ASHLARD, Workspace, clean_environment, plugin_directory
+from harness import ASHLARD, Cli, Workspace, clean_environment, plugin_directory
 
 
 class Validation(unittest.TestCase):
@@ -35,6 +35,7 @@ class Validation(unittest.TestCase):
 
     def test_settings_that_contradict_the_data_directory_are_refused(self):
         daemon = self.workspace.daemon(partitioner__equal_partitions__partitions=64).start()
+        self.assertEqual(Cli(daemon)("put", "cup", "tea").returncode, 0)
         self.assertEqual(daemon.terminate(), 0)
         before = {name: os.stat(os.path.join(daemon.data, name)).st_mtime_ns for name in os.listdir(daemon.data)}
         for setting, value, words in (("partitioner.use", "hash_ring", ("equal_partitions", "hash_ring")),

@@ -15,10 +15,25 @@ constexpr std::size_t name_max = 255;
 constexpr std::size_t address_max = 300;  ///< A host name of 253 bytes and a port fit.
 constexpr std::size_t parts_max = 1024;
 constexpr std::size_t remembered_max = 256;
+constexpr std::string_view chosen_replicator = "chosen_replicator";
 
 std::string replicator_name(std::string_view parts) {
     const std::string said(values_of(parts)["replicator"]);
     return said.substr(0, said.find(' '));
+}
+
+/// Compares the descriptions of the partitioner and the replicator in use (host::cluster_parts), if both nodes have
+/// them.
+std::string differing_placement(std::string_view ours, std::string_view theirs) {
+    auto here = values_of(ours), there = values_of(theirs);
+    const std::string_view chosen = std::max(here[chosen_replicator], there[chosen_replicator]);
+    const std::string replicator = kit::text("replicator/", chosen.empty() ? replicator_name(ours) : chosen);
+    for (const auto& [plugin, described] : here) {
+        const std::string_view other = there[plugin];
+        if ((plugin.starts_with("partitioner/") || plugin == replicator) && !other.empty() && other != described)
+            return kit::text(plugin, " has ", described, " on this node and ", other, " on the other");
+    }
+    return {};
 }
 
 std::string range(const wire::RosterEntry& entry) {
@@ -59,8 +74,10 @@ std::string without_replicator(std::string_view parts) {
     return out;
 }
 
-void leave_out_replicator(wire::RosterEntry& self) {
-    self.parts = without_replicator(self.parts);
+void leave_out_replicator(wire::RosterEntry& self, const std::string& chosen) {
+    self.parts = without_replicator(self.parts.substr(0, self.parts.find(kit::text("; ", chosen_replicator, " "))));
+    const std::string named = kit::text(self.parts, "; ", chosen_replicator, " ", chosen);
+    if (values_of(self.parts).contains("replicator/" + chosen) && named.size() <= parts_max) self.parts = named;
     self.settings = without_replicator(self.settings);
 }
 
@@ -82,10 +99,10 @@ std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& t
     const auto add = [&out](const std::string& found) { out += (out.empty() || found.empty() ? "" : "; ") + found; };
     if (ours.parts != theirs.parts) add(differing_parts(compared(ours.parts), compared(theirs.parts)));
     add(differing_formats(ours, theirs, used, is_first));
-    if (ours.settings == theirs.settings) return out;
-    if (is_new && !ours.settings.empty() && !theirs.settings.empty())
+    if (!is_new) return out;
+    if (ours.settings != theirs.settings && !ours.settings.empty() && !theirs.settings.empty())
         add_differing_settings(out, compared(ours.settings), compared(theirs.settings));
-    return out;
+    return out.empty() ? differing_placement(ours.parts, theirs.parts) : out;
 }
 
 CompatibilityCheck::CompatibilityCheck(Log& log, Meter& meter)

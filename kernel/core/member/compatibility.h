@@ -31,8 +31,8 @@ bool well_formed(const wire::RosterEntry& entry);
 /// Removes the replicator from a node's gossiped list of plugins or of plugin settings.
 std::string without_replicator(std::string_view parts);
 /// Removes the replicator from this node's gossip entry. Once an operator has changed the replicator, members stop
-/// advertising theirs, because a joining node learns it from the cluster metadata.
-void leave_out_replicator(wire::RosterEntry& self);
+/// requiring it in a joining node's configuration, and only name it as `chosen`, so that its settings are compared.
+void leave_out_replicator(wire::RosterEntry& self, const std::string& chosen);
 
 /// Describes how `theirs` is incompatible with `ours`, or returns an empty string. A different replicator or different
 /// settings exclude only a node that is not in a ring yet, never a member. `used` lists the conflict resolvers of the

@@ -156,7 +156,7 @@ consensus::Parts Node::Components::consensus_parts() {
         members.use(resolvers_of(now.tables));
         missing.ring_changed();
         if (missing.needs_owned()) missing.keep_to(turn, catalogue.owned());
-        if (!now.replicator.empty()) member::leave_out_replicator(members.self());
+        if (!now.replicator.empty()) member::leave_out_replicator(members.self(), now.replicator);
         // Refreshes the load and the hint count now, because gossip reports them together with the new epoch.
         publish_load();
         // Only a founder of the cluster has been a replica from the beginning.

@@ -5,6 +5,7 @@
 #include "kit/text.h"
 #include "ledger/agreed_machines.h"
 #include "ledger/stored_engine.h"
+#include "node/first_state.h"
 #include "port/machine.h"
 #include "ring/rack_plan.h"
 
@@ -78,13 +79,6 @@ Result<void> check_default_resolver(const ledger::State& state, const Identity& 
     return {};
 }
 
-/// Whether the node has always been alone, with no table created and nothing written. Every write, including a remove,
-/// uses up a version counter. After an unclean stop the counters in use are unknown, so the result is false.
-bool is_unused(const ledger::State& state) {
-    return state.clean && state.counter_used == 0 && state.agreed.epoch().value == 1 &&
-           state.agreed.members().size() == 1 && state.agreed.last_table <= 1;
-}
-
 /// Advances the incarnation. With `as_new_actor`, the node also gets a new ID in vector clocks (a new actor).
 void advance_incarnation(ledger::State& state, bool as_new_actor) {
     const std::uint32_t keyed = state.keyed_life();
@@ -95,17 +89,6 @@ void advance_incarnation(ledger::State& state, bool as_new_actor) {
     // older format without this field, they start again under a new ID, which adds an entry to each vector clock.
     const bool has_place = state.clean && !as_new_actor && !used_up && lives_are_noted(state);
     state.keyed_since = has_place ? keyed : 0;
-}
-
-ledger::State first_state(const Identity& wanted, Random& random) {
-    ledger::State state;
-    state.cluster = wanted.cluster;
-    state.name = wanted.name;
-    state.partitioner = wanted.partitioner;
-    state.engine = wanted.engine;
-    state.clean = true;
-    while (state.node.value == 0) state.node.value = random.next();
-    return state;
 }
 
 /// A single-node cluster creates its first ring without consensus.
@@ -163,10 +146,7 @@ Result<ledger::Agreed> first_agreed(const Identity& wanted, std::span<const Memb
 
 Result<void> prepare(ledger::Ledger& ledger, const Identity& wanted, Random& random, const Partitioner& partitioner) {
     ledger::State state;
-    // A node that was installed and started before it was configured has formed an unused cluster, which is discarded.
-    const bool is_left = ledger.has_state() && ledger.state().cluster != wanted.cluster &&
-                         ledger.state().engine == wanted.engine && is_unused(ledger.state());
-    if (ledger.has_state() && !is_left) {
+    if (ledger.has_state()) {
         state = ledger.state();
         if (auto same = check_same(state, wanted); !same) return same;
         if (auto same = check_default_resolver(state, wanted); !same) return same;

@@ -53,8 +53,8 @@ std::string replicator_of(const ledger::State& state, const std::string& configu
 Result<ledger::Agreed> first_agreed(const Identity& wanted, std::span<const Member> members, Random& random,
                                     const Partitioner& partitioner, const Replicator* replicator = nullptr);
 
-/// Checks the configuration against the node metadata, or creates and stores the identity at the first start. A node
-/// that has always been alone and has stored nothing gets a new identity if the configuration names another cluster.
+/// Checks the configuration against the node metadata, or creates and stores the identity at the first start. The
+/// host has already given a new identity to a node that has never held data and is now configured differently.
 Result<void> prepare(ledger::Ledger& ledger, const Identity& wanted, Random& random, const Partitioner& partitioner);
 
 /// start_incarnation() durably records that the node is running, and reserves (leases) version counters above all that

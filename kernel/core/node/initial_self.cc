@@ -55,7 +55,7 @@ wire::RosterEntry self_of(const Parts& parts) {
     self.node = state.node;
     self.incarnation = state.known_life();
     self.epoch = state.agreed.ring.epoch;
-    if (!state.agreed.replicator.empty()) member::leave_out_replicator(self);
+    if (!state.agreed.replicator.empty()) member::leave_out_replicator(self, state.agreed.replicator);
     if (const Member* member = state.agreed.member(state.node)) self.datacentre = member->datacentre;
     for (const auto& [name, resolver] : parts.resolvers)
         if (self.formats.size() < wire::loaded_formats_max)

@@ -99,6 +99,10 @@ UnconfirmedStart unrecorded_start(const Watermark& last, const ledger::State& st
 
 }  // namespace
 
+Result<std::optional<Watermark>> WatermarkFiles::read(Disk& directory) {
+    return read_watermark(directory);
+}
+
 Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const StorageEngine& engine) const {
     auto outer = read_watermark(node_files_);
     if (!outer) return outer.error();

@@ -11,6 +11,7 @@
 // format.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -48,6 +49,8 @@ public:
 
     WatermarkFiles(Disk& node_files, Disk& engine_files) : node_files_(node_files), engine_files_(engine_files) {}
 
+    /// Reads the copy in one of the two directories. Returns nothing if it is missing, damaged or of a later format.
+    static Result<std::optional<Watermark>> read(Disk& directory);
     /// Compares the watermarks with the node metadata and with a persistent engine that has just been opened. Fails
     /// with conflict if the metadata or the engine is outdated. Otherwise returns which writes the engine is known to
     /// have kept.

@@ -1,10 +1,8 @@
 #include "host/log/console_log.h"
 
-#include <signal.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <mutex>
 
@@ -13,6 +11,7 @@
 #include "host/log/journal.h"
 #include "host/log/log_writer.h"
 #include "host/os/clocks.h"
+#include "host/os/crash_signals.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -31,36 +30,27 @@ std::unique_ptr<LogWriter> writer_to(bool in_journal, std::shared_ptr<Meter> met
                       : std::make_unique<LogWriter>(STDERR_FILENO, std::move(meter), note);
 }
 
-/// The signals that indicate a crash.
-constexpr std::array crashes{SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT};
-
 /// The state of the crash handler. Its instance is global, because a signal handler has no other way to reach it.
 struct LastLines {
     std::atomic<const LogWriter*> writer{nullptr};
-    std::array<struct sigaction, crashes.size()> before{};
+    CrashActions before{};
 };
 LastLines last_lines;
 
 /// Writes the queued log lines, then lets the crash continue.
 void crash(int number, siginfo_t* info, void*) {
     if (const LogWriter* writer = last_lines.writer.exchange(nullptr)) (void)writer->drain(seconds(1));
-    for (std::size_t i = 0; i < crashes.size(); ++i)
-        if (crashes[i] == number) ::sigaction(number, &last_lines.before[i], nullptr);
-    // A real fault recurs when the handler returns. A signal sent by a process (si_code <= 0) must be raised again.
-    if (info->si_code <= 0) ::raise(number);
+    continue_crash(number, *info, last_lines.before);
 }
 
 void attend_crashes(const LogWriter& writer) {
     last_lines.writer = &writer;
-    struct sigaction action {};
-    action.sa_sigaction = crash;
-    action.sa_flags = SA_SIGINFO;
-    for (std::size_t i = 0; i < crashes.size(); ++i) ::sigaction(crashes[i], &action, &last_lines.before[i]);
+    handle_crashes(crash, last_lines.before);
 }
 
 void leave_crashes() {
     last_lines.writer = nullptr;
-    for (std::size_t i = 0; i < crashes.size(); ++i) ::sigaction(crashes[i], &last_lines.before[i], nullptr);
+    restore_crash_actions(last_lines.before);
 }
 
 }  // namespace

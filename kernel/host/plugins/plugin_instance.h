@@ -20,7 +20,10 @@ public:
                                        const Settings& settings) {
         Error error;
         void* made = descriptor.create(world.get(), &settings, &error);
-        if (made == nullptr) return fail(error.code, kit::text("plugin ", descriptor.name, ": ", error.detail));
+        if (made == nullptr)
+            return fail(error.code, kit::text("plugin ", descriptor.name, ": ",
+                                              error.detail.empty() ? "it returned neither an instance nor a reason"
+                                                                   : error.detail));
         PluginInstance out;
         out.world_ = std::move(world);
         out.plugin_ = Owned(static_cast<Contract*>(made), Destroyer{&descriptor});

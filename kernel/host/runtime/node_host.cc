@@ -6,6 +6,9 @@
 #include "host/security/key_files.h"
 #include "host/startup/advertised.h"
 #include "host/startup/data_check.h"
+#include "host/startup/placement_check.h"
+#include "host/startup/placement_record.h"
+#include "host/startup/unused_node.h"
 #include "kit/text.h"
 #include "kit/token_function.h"
 
@@ -91,6 +94,14 @@ Result<void> NodeHost::find_identity(const Start& start) {
     auto self = identity(setup_, ledger_, clients_at_);
     if (!self) return self.error();
     self_ = std::move(*self);
+    const auto is_engine_unused = [this]() -> Result<bool> {
+        if (auto made = plugins_.make_engine(*directory_.engine, ledger_.state().agreed); !made) return made.error();
+        return plugins_.engine().applied() == 0;
+    };
+    const auto renewal = renew_if_unused(
+        setup_, plugins_, {ledger_, *directory_.own, *directory_.engine, is_engine_unused}, self_, random_);
+    if (!renewal) return renewal.error();
+    if (!renewal->empty()) log_.write(LogLevel::info, *renewal);
     if (security_.keys())
         if (auto own = check_owner(config_, *security_.keys(), self_.name); !own) return own;
     self_.replicators = plugins_.replicators();
@@ -98,17 +109,21 @@ Result<void> NodeHost::find_identity(const Start& start) {
          {unused_ring_setting(setup_, ledger_, plugins_.partitioner()), unused_replicator(setup_, ledger_)})
         if (!unused.empty()) log_.write(LogLevel::warn, unused);
     if (auto whole = check_metadata_present(ledger_, plugins_.engine_keeps(), *directory_.engine); !whole) return whole;
-    const std::string earlier = ledger_.has_state() ? ledger_.state().cluster : self_.cluster;
     if (auto prepared = node::prepare(ledger_, self_, random_, plugins_.partitioner()); !prepared) return prepared;
-    if (earlier != self_.cluster)
-        log_.write(LogLevel::info, kit::text("this data directory belonged to cluster ", earlier,
-                                             " but holds no data: starting as a new node in cluster ", self_.cluster));
-    return {};
+    return check_placement(setup_, *directory_.own, ledger_.state());
 }
 
 Result<void> NodeHost::open_engine() {
     if (auto there = check_engine(ledger_, plugins_.engine_keeps(), *directory_.engine); !there) return there;
     if (auto made = plugins_.make_engine(*directory_.engine, ledger_.state().agreed); !made) return made;
+    const ledger::State& state = ledger_.state();
+    if (auto placed = check_stored_tokens(setup_, *directory_.own, state, plugins_.partitioner(), plugins_.engine());
+        !placed)
+        return placed;
+    // A node must start on a full disk, and tries again at its next start.
+    if (const auto recorded = record_placement(*directory_.own, state.node, setup_); !recorded)
+        log_.write(LogLevel::warn,
+                   "cannot record the settings of the partitioner and the replicator: " + recorded.error().detail);
     // Until here a signal ends the process, because an engine may take hours to convert its files and must survive a
     // crash meanwhile. The rest of the start is short, and interrupting it would make the last stop count as unclean.
     loop_.catch_stop_signals();

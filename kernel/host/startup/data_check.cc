@@ -10,6 +10,8 @@
 #include "host/files/posix_disk.h"
 #include "host/files/read_only_disk.h"
 #include "host/startup/advertised.h"
+#include "host/startup/placement_check.h"
+#include "host/startup/unused_node.h"
 #include "kit/equal_claims.h"
 #include "kit/text.h"
 #include "node/watermark.h"
@@ -17,11 +19,19 @@
 namespace ashlar::host {
 namespace {
 
-/// Returns the configured name, or else the node's stored name, or else the machine's host name.
-Result<std::string> name_of(const Config& config, const ledger::Ledger& ledger) {
+/// Returns a message prefix that names the setting in `section` whose value is `parts`, or else the section itself.
+std::string blamed(const Config& config, const std::string& section, std::size_t parts) {
+    for (const Config::Entry& entry : config.entries())
+        if (entry.name.starts_with(section + ".") && entry.text == kit::text(parts))
+            return config.complaint(entry.name, "");
+    return section + ": ";
+}
+
+}  // namespace
+
+Result<std::string> name_of_new_node(const Config& config) {
     const std::string& configured = config.section("node").text("name");
     if (!configured.empty()) return configured;
-    if (ledger.has_state()) return ledger.state().name;
     char machine[256] = {};
     ::gethostname(machine, sizeof machine - 1);
     if (machine[0] == '\0') return std::string("node");
@@ -32,27 +42,10 @@ Result<std::string> name_of(const Config& config, const ledger::Ledger& ledger) 
     return std::string(machine);
 }
 
-/// Returns a message prefix that names the setting in `section` whose value is `parts`, or else the section itself.
-std::string blamed(const Config& config, const std::string& section, std::size_t parts) {
-    for (const Config::Entry& entry : config.entries())
-        if (entry.name.starts_with(section + ".") && entry.text == kit::text(parts))
-            return config.complaint(entry.name, "");
-    return section + ": ";
-}
-
-/// Whether the engine's directory holds no file of the engine. It may still hold lost+found, which a newly formatted
-/// disk has, and the node's own watermark file.
-bool is_empty(const std::vector<std::string>& names) {
-    return std::ranges::all_of(names, [](const std::string& name) {
-        return name == "lost+found" || name.starts_with(node::WatermarkFiles::name);
-    });
-}
-
-}  // namespace
-
 Result<node::Identity> identity(const Setup& setup, const ledger::Ledger& ledger, const std::string& clients_at) {
     const Config& config = setup.config;
-    auto name = name_of(config, ledger);
+    const bool keeps_name = ledger.has_state() && config.section("node").text("name").empty();
+    auto name = keeps_name ? ledger.state().name : name_of_new_node(config);
     if (!name) return name.error();
     node::Identity out;
     out.cluster = config.section("cluster").text("name");
@@ -104,10 +97,14 @@ std::string unused_replicator(const Setup& setup, const ledger::Ledger& ledger) 
                                             configured, "`"));
 }
 
+bool is_file_of_engine(const std::string& name) {
+    return name != "lost+found" && !name.starts_with(node::WatermarkFiles::name);
+}
+
 Result<void> check_metadata_present(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine) {
     if (keeps != node::EngineKeeps::all || ledger.has_state()) return {};
     const auto files = engine.list("");
-    if (!files || is_empty(*files)) return {};
+    if (!files || std::ranges::none_of(*files, is_file_of_engine)) return {};
     return fail(Code::corrupt,
                 "the node metadata (the file `ledger` in node.data_directory) is missing, but engine/ contains data: "
                 "restore the whole data directory as it was when the node last ran. If that is impossible, start with "
@@ -119,7 +116,7 @@ Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps,
     // A `counter_lease` of 0 means that the node has never opened an engine, so an empty directory is expected.
     if (keeps != node::EngineKeeps::all || !ledger.has_state() || ledger.state().counter_lease == 0) return {};
     const auto files = engine.list("");
-    if (!files || !is_empty(*files)) return {};
+    if (!files || std::ranges::any_of(*files, is_file_of_engine)) return {};
     return fail(
         Code::corrupt,
         "the directory engine/ in node.data_directory is empty, but this node has stored data there: mount its disk or "
@@ -127,13 +124,14 @@ Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps,
         "cluster, the node then replaces its former self and is rebuilt from the other replicas");
 }
 
-std::optional<ledger::State> stored_node(const Config& config) {
+std::optional<StoredIdentity> stored_node(const Config& config) {
     auto disk = PosixDisk::on(config.section("node").text("data_directory"));
     if (!disk) return std::nullopt;
     ReadOnlyDisk dry(**disk);
     const auto ledger = ledger::Ledger::open(dry);
     if (!ledger || !(*ledger)->has_state()) return std::nullopt;
-    return (*ledger)->state();
+    const ledger::State& state = (*ledger)->state();
+    return StoredIdentity{state.cluster, state.name, state.agreed.epoch().value != 0 && !seems_unused(state, dry)};
 }
 
 Result<void> check_data(const Setup& setup, PluginSet& plugins, std::vector<std::string>& warnings) {
@@ -159,15 +157,23 @@ Result<void> check_data(const Setup& setup, PluginSet& plugins, std::vector<std:
     auto self = identity(setup, **ledger, setup.config.section("listen").text("clients"));
     if (!self) return self.error();
     self->replicators = plugins.replicators();
+    base::SeededRandom random(1);
+    auto engine = PosixDisk::on(path + "/engine");
+    if (engine) {
+        ReadOnlyDisk dry_engine(**engine);
+        // The engine cannot be opened here, because the node may be running.
+        const StoredNode stored{**ledger, dry, dry_engine, [] { return true; }};
+        if (auto renewed = renew_if_unused(setup, plugins, stored, *self, random); !renewed) return renewed.error();
+    }
     if (std::string unused = unused_ring_setting(setup, **ledger, partitioner); !unused.empty())
         warnings.push_back(std::move(unused));
     if (std::string unused = unused_replicator(setup, **ledger); !unused.empty()) warnings.push_back(std::move(unused));
-    if (auto engine = PosixDisk::on(path + "/engine")) {
+    if (engine) {
         if (auto whole = check_metadata_present(**ledger, plugins.engine_keeps(), **engine); !whole) return whole;
         if (auto there = check_engine(**ledger, plugins.engine_keeps(), **engine); !there) return there;
     }
-    base::SeededRandom random(1);
-    return node::prepare(**ledger, *self, random, partitioner);
+    if (auto prepared = node::prepare(**ledger, *self, random, partitioner); !prepared) return prepared;
+    return check_placement(setup, dry, (*ledger)->state());
 }
 
 }  // namespace ashlar::host

@@ -42,6 +42,7 @@ Result<void> PluginSet::make_policies() {
     auto partitioner = make_one<Partitioner>(PluginKind::partitioner, used("partitioner"), nullptr);
     if (!partitioner) return partitioner.error();
     partitioner_.emplace(std::move(*partitioner));
+    checked_partitioner_ = std::make_unique<CheckedPartitioner>(**partitioner_, used("partitioner"));
     auto replicator = make_one<Replicator>(PluginKind::replicator, used("replicator"), nullptr);
     if (!replicator) return replicator.error();
     replicators_.emplace(used("replicator"), std::move(*replicator));
@@ -53,7 +54,7 @@ Result<void> PluginSet::make_policies() {
             log_.write(LogLevel::warn, kit::text("the replicator ", name, " cannot be used: ", other.error().detail));
     }
     for (const auto& [name, plugin] : replicators_)
-        serialised_[name] = std::make_unique<SerialisedReplicator>(*plugin.get());
+        serialised_[name] = std::make_unique<SerialisedReplicator>(*plugin.get(), name);
     auto detector = make_one<FailureDetector>(PluginKind::failure_detector, used("failure_detector"), nullptr);
     if (!detector) return detector.error();
     detector_.emplace(std::move(*detector));
@@ -68,6 +69,7 @@ Result<void> PluginSet::make_policies() {
 }
 
 Result<void> PluginSet::make_engine(Disk& disk, const ledger::Agreed& agreed) {
+    if (engine_) return {};
     std::map<std::string, ConflictResolver*> resolvers;
     for (const auto& [name, resolver] : resolvers_) resolvers[name] = resolver.get();
     joiner_ = std::make_unique<node::EntryJoiner>(resolvers, node::DroppedTables::of(agreed));
@@ -106,7 +108,7 @@ std::uint64_t PluginSet::partitioner_capabilities() const {
 }
 
 void PluginSet::fill(node::Parts& parts) const {
-    parts.partitioner = partitioner_->get();
+    parts.partitioner = checked_partitioner_.get();
     parts.partitioner_capabilities = partitioner_capabilities();
     parts.replicator = serialised_.at(setup_.config.section("replicator").text("use")).get();
     for (const auto& [name, replicator] : serialised_)

@@ -16,6 +16,7 @@
 #include "ashlar/partitioner.h"
 #include "ashlar/replicator.h"
 #include "ashlar/storage_engine.h"
+#include "host/plugins/checked_partitioner.h"
 #include "host/plugins/earlier_engine.h"
 #include "host/plugins/earlier_resolver.h"
 #include "host/plugins/plugin_instance.h"
@@ -29,16 +30,17 @@ namespace ashlar::host {
 class PluginSet {
 public:
     static Result<std::unique_ptr<PluginSet>> make(const Setup& setup, Log& log, Meter& meter, Random& seeds);
-    /// `disk` is for the engine alone and must outlive this object. `agreed` is the stored cluster metadata.
+    /// `disk` is for the engine alone and must outlive this object. `agreed` is the stored cluster metadata. A
+    /// second call does nothing.
     Result<void> make_engine(Disk& disk, const ledger::Agreed& agreed);
 
     /// Whether the engine's data survives a restart, as its capabilities say.
     node::EngineKeeps engine_keeps() const;
     /// Valid after make_engine().
     StorageEngine& engine() const { return earlier_ != nullptr ? *earlier_ : *engine_->get(); }
-    Partitioner& partitioner() { return **partitioner_; }
+    Partitioner& partitioner() { return *checked_partitioner_; }
     std::uint64_t partitioner_capabilities() const;
-    Replicator& replicator() { return *replicators_.at(setup_.config.section("replicator").text("use")); }
+    Replicator& replicator() { return *serialised_.at(setup_.config.section("replicator").text("use")); }
     /// The names of all that can be used.
     std::vector<std::string> replicators() const;
     void fill(node::Parts& parts) const;
@@ -55,6 +57,7 @@ private:
     Meter& meter_;
     Random& seeds_;
     std::optional<PluginInstance<Partitioner>> partitioner_;
+    std::unique_ptr<CheckedPartitioner> checked_partitioner_;  ///< What the node calls.
     /// All that there are: a plan may change from one to another.
     std::map<std::string, PluginInstance<Replicator>> replicators_;
     std::map<std::string, std::unique_ptr<SerialisedReplicator>> serialised_;  ///< what the node calls, by name

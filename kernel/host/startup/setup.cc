@@ -6,6 +6,7 @@
 
 #include "ashlar/partitioner.h"
 #include "host/config/config_sources.h"
+#include "host/plugins/module_memory.h"
 #include "host/plugins/plugin_module.h"
 #include "host/security/misplaced_tokens.h"
 #include "host/startup/setup_check.h"
@@ -54,17 +55,28 @@ Result<Written> read_written(const Flags& flags) {
     return out;
 }
 
-/// Returns the default plugin directory. For an ashlard in a build tree (BUILD/server/main), that is the tree's plugin
-/// directory. Otherwise it is found relative to the executable, so that an installation can be moved, with the
-/// configured installation path as the fallback.
+/// Returns the directory of this program, or an empty path if that is unknown.
+std::filesystem::path program_directory() {
+    std::error_code unknown;
+    return std::filesystem::read_symlink("/proc/self/exe", unknown).parent_path();
+}
+
+/// Whether this is an ashlard in a build tree, where it lies in BUILD/server/main.
+bool is_in_build_tree() {
+    const auto folder = program_directory();
+    return folder.filename() == "main" && folder.parent_path().filename() == "server";
+}
+
+/// Returns the default plugin directory. For an ashlard in a build tree, that is the tree's plugin directory. Otherwise
+/// it is found relative to the executable, so that an installation can be moved, with the configured installation path
+/// as the fallback.
 std::string own_plugins() {
     const std::filesystem::path installed = ASHLAR_PLUGIN_DIRECTORY;
+    const auto folder = program_directory();
+    if (folder.empty()) return installed;
+    const auto found = is_in_build_tree() ? folder.parent_path().parent_path() / "plugins"
+                                          : folder / installed.lexically_relative(ASHLAR_PROGRAM_DIRECTORY);
     std::error_code unknown;
-    const auto folder = std::filesystem::read_symlink("/proc/self/exe", unknown).parent_path();
-    if (unknown) return installed;
-    const bool is_built = folder.filename() == "main" && folder.parent_path().filename() == "server";
-    const auto found = is_built ? folder.parent_path().parent_path() / "plugins"
-                                : folder / installed.lexically_relative(ASHLAR_PROGRAM_DIRECTORY);
     return std::filesystem::is_directory(found, unknown) ? found.lexically_normal() : installed;
 }
 
@@ -117,12 +129,25 @@ Result<Setup> judged(const Written& written, PluginRegistry registry) {
     return fail(Code::invalid_request, mistakes);
 }
 
+constexpr std::size_t gossiped_bytes_max = 1000;
+
 /// Shortens a text to fit a wire field of bounded size. A truncated text ends with the hash of the whole text.
 std::string bounded(std::string text) {
-    constexpr std::size_t longest = 1000;
     constexpr std::size_t kept = 900;
-    if (text.size() <= longest) return text;
+    if (text.size() <= gossiped_bytes_max) return text;
     return kit::text(text.substr(0, kept), "... ", kit::hex16(kit::hash64(text)));
+}
+
+/// Describes a plugin by its major version and its settings, without the ';' that separates plugins in gossip.
+std::string placement_description(const Setup& setup, const Descriptor& plugin) {
+    constexpr std::size_t readable_bytes_max = 120;
+    std::string settings;
+    if ((plugin.capabilities & plans_by_ring) == 0)
+        for (const SettingSpec& spec : std::span(plugin.settings, plugin.settings_count))
+            settings += kit::text(", ", spec.name, " '", comparable_value(settings_of(setup, plugin), spec), "'");
+    if (settings.size() > readable_bytes_max || settings.find(';') != std::string::npos)
+        settings = kit::text(", settings with the hash ", kit::hex16(kit::hash64(settings)));
+    return kit::text(kind_name(plugin.kind), "/", plugin.name, " version ", major_version(plugin.version), settings);
 }
 
 }  // namespace
@@ -154,6 +179,31 @@ ConfigSchema whole_schema(const Flags& flags, std::string& missing) {
     return kernel_schema();
 }
 
+void detach_plugins(Setup& setup) {
+    const std::string built = is_in_build_tree() ? own_plugins() : "";
+    for (const RegisteredPlugin& plugin : setup.registry.items()) {
+        if (std::filesystem::path(plugin.path).parent_path() == built) continue;
+        if (const auto detached = detach_from_file(plugin.path); !detached)
+            setup.warnings.push_back(detached.error().detail);
+    }
+}
+
+std::vector<const Descriptor*> placing_plugins(const Setup& setup) {
+    std::vector<const Descriptor*> out{
+        *setup.registry.find(PluginKind::partitioner, setup.config.section("partitioner").text("use"))};
+    for (const std::string& name : setup.registry.names(PluginKind::replicator))
+        out.push_back(*setup.registry.find(PluginKind::replicator, name));
+    return out;
+}
+
+const Settings& settings_of(const Setup& setup, const Descriptor& plugin) {
+    return setup.config.section(kit::text(kind_name(plugin.kind), ".", plugin.name));
+}
+
+std::string comparable_value(const Settings& settings, const SettingSpec& spec) {
+    return spec.type == SettingType::text ? settings.text(spec.name) : kit::text(settings.integer(spec.name));
+}
+
 std::string cluster_parts(const Setup& setup, const std::string& replicator) {
     std::string out;
     auto add = [&](PluginKind kind, const std::string& name) {
@@ -167,6 +217,10 @@ std::string cluster_parts(const Setup& setup, const std::string& replicator) {
     std::vector<std::string> resolvers = setup.resolvers;
     std::sort(resolvers.begin(), resolvers.end());
     for (const std::string& name : resolvers) add(PluginKind::conflict_resolver, name);
+    for (const Descriptor* plugin : placing_plugins(setup)) {
+        const std::string described = kit::text(out.empty() ? "" : "; ", placement_description(setup, *plugin));
+        if (out.size() + described.size() <= gossiped_bytes_max) out += described;
+    }
     return bounded(std::move(out));
 }
 
@@ -177,11 +231,8 @@ std::string cluster_settings(const Setup& setup, PluginKind kind, const std::str
         return out;
     const std::string section = kit::text(kind_name(kind), ".", name);
     const Settings& settings = setup.config.section(section);
-    for (const SettingSpec& spec : std::span((*plugin)->settings, (*plugin)->settings_count)) {
-        const std::string value =
-            spec.type == SettingType::text ? settings.text(spec.name) : kit::text(settings.integer(spec.name));
-        out += kit::text(out.empty() ? "" : "; ", section, ".", spec.name, " ", value);
-    }
+    for (const SettingSpec& spec : std::span((*plugin)->settings, (*plugin)->settings_count))
+        out += kit::text(out.empty() ? "" : "; ", section, ".", spec.name, " ", comparable_value(settings, spec));
     return out;
 }
 

@@ -50,8 +50,21 @@ Result<Setup> read_setup(const Flags& flags);
 Result<Setup> read_setup_again(const Flags& flags, const PluginRegistry& registry);
 /// Returns the schema of the kernel and of every plugin that was found. `missing` is set to what was omitted, and why.
 ConfigSchema whole_schema(const Flags& flags, std::string& missing);
+/// Makes the loaded plugins independent of their files, and adds a warning to `setup` where that fails. The plugins of
+/// this program's own build tree are left as they are, because profilers find a module's symbols through its file.
+void detach_plugins(Setup& setup);
+/// Returns the plugins that may decide where keys live: the configured partitioner, and every loaded replicator.
+std::vector<const Descriptor*> placing_plugins(const Setup& setup);
+const Settings& settings_of(const Setup& setup, const Descriptor& plugin);
+/// Returns a setting's value in a form that does not depend on how it was written.
+std::string comparable_value(const Settings& settings, const SettingSpec& spec);
+/// Turns "1.4.0" into "1".
+inline View major_version(View version) {
+    return version.substr(0, version.find('.'));
+}
 /// Lists the names and versions of the plugins that must be the same on all nodes, as one text that nodes can compare.
-/// `replicator` is the replicator that the cluster uses.
+/// `replicator` is the replicator that the cluster uses. As far as there is room, the text ends with a description of
+/// each of the placing_plugins(), such as "replicator/mine version 1, skip '2'", which earlier releases ignore.
 std::string cluster_parts(const Setup& setup, const std::string& replicator);
 /// Returns the settings of a partitioner or replicator that must be the same on all nodes. The text is empty for a
 /// partitioner whose settings the ring itself records.

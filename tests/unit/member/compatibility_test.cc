@@ -143,13 +143,38 @@ TEST(CompatibilityCheck, ADifferentReplicatorIsIncompatibleOnlyForJoiningNodes) 
     theirs.epoch = Epoch{};
     EXPECT_EQ(member::difference(ours, theirs),
               "replicator is simple 1.0.0 on this node and datacentre_aware 1.0.0 on the other");
-    member::leave_out_replicator(ours);
+    member::leave_out_replicator(ours, "simple");
     EXPECT_EQ(member::difference(ours, theirs), "") << "a plan has chosen it: who joins learns which one it is";
     EXPECT_EQ(member::difference(theirs, ours), "");
     EXPECT_EQ(member::without_replicator("partitioner a 1; replicator b 1; failure_detector c 1"),
               "partitioner a 1; failure_detector c 1");
     EXPECT_EQ(member::without_replicator("partitioner a 1; replicator b 1"), "partitioner a 1");
     EXPECT_EQ(member::without_replicator("partitioner a 1"), "partitioner a 1");
+}
+
+TEST(CompatibilityCheck, AJoiningNodeNeedsTheSettingsOfTheReplicatorThatAPlanHasChosen) {
+    wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
+    const std::string released = theirs.parts;
+    ours.parts += "; replicator/mine version 1, skip '0'; replicator/simple version 1";
+    theirs.parts += "; replicator/mine version 1, skip '2'; replicator/simple version 1";
+    ours.epoch = Epoch{3};
+    theirs.epoch = Epoch{};
+    EXPECT_EQ(member::difference(ours, theirs), "") << "the cluster does not use this replicator";
+
+    member::leave_out_replicator(ours, "mine");
+    EXPECT_EQ(member::difference(ours, theirs),
+              "replicator/mine has version 1, skip '0' on this node and version 1, skip '2' on the other");
+    EXPECT_EQ(member::difference(theirs, ours),
+              "replicator/mine has version 1, skip '2' on this node and version 1, skip '0' on the other");
+    wire::RosterEntry other = theirs;
+    other.epoch = Epoch{3};
+    EXPECT_EQ(member::difference(ours, other), "") << "a member checks its own settings when it starts";
+    other = theirs;
+    other.parts = released;
+    EXPECT_EQ(member::difference(ours, other), "") << "an earlier release does not describe its replicators";
+
+    member::leave_out_replicator(ours, "simple");
+    EXPECT_EQ(member::difference(ours, theirs), "") << "a later plan has chosen another replicator";
 }
 
 TEST(CompatibilityCheck, NodesThatShareAProtocolAreCompatible) {

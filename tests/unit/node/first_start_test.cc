@@ -268,32 +268,6 @@ TEST_F(NodeStartTest, TheReplicatorSettingCanChangeTheReplicatorOnlyWhileTheNode
     EXPECT_EQ(node::replicator_of(ledger_->state(), "m"), "l") << "a plan has changed it";
 }
 
-TEST_F(NodeStartTest, AnUnusedSingleNodeCanBeConfiguredForAnotherCluster) {
-    node::Identity member = wanted();
-    member.cluster = "shop";
-    member.expect = 3;
-    ASSERT_TRUE(begin(wanted()));
-    const NodeId alone = ledger_->state().node;
-    EXPECT_FALSE(begin(member)) << "something may have been written before the crash";
-    ASSERT_TRUE(begin(wanted()));
-    stop_clean(1);
-    EXPECT_FALSE(begin(member)) << "one write is data";
-
-    disk_ = sim::FaultyDisk();
-    ASSERT_TRUE(begin(wanted()));
-    State state = ledger_->state();
-    state.clean = true;
-    state.agreed.last_table = 2;
-    replace_ledger(state);
-    EXPECT_FALSE(begin(member)) << "somebody made a table";
-    state.agreed.last_table = 1;
-    replace_ledger(state);
-    ASSERT_TRUE(begin(member));
-    EXPECT_EQ(ledger_->state().cluster, "shop");
-    EXPECT_EQ(ledger_->state().agreed.epoch().value, 0u) << "the first ring is left to three";
-    EXPECT_NE(ledger_->state().node, alone);
-}
-
 TEST_F(NodeStartTest, AConfigurationThatContradictsTheDataFailsAndNamesTheSetting) {
     ASSERT_TRUE(begin(wanted()));
     auto refused = [this](auto change, const char* word, const char* other) {
