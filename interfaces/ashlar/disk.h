@@ -69,3 +69,6 @@ public:
 };
 
 }  // namespace ashlar
+
+// A file of at most 512 bytes is read from the device, and not from the page cache, each time that it is opened.
+// Reading such a file therefore shows whether the disk as a whole still works.

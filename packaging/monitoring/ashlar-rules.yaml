@@ -146,7 +146,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has found corrupt blocks"
+          summary: "{{ $labels.instance }} has found corrupt or unreadable blocks"
           action: >-
             Run `ashlar scrub` on this node. The data is repaired from other replicas; if there are none, restore a backup. If it
             happens again, the disk is probably failing: replace the node.

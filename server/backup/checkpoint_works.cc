@@ -29,11 +29,18 @@ private:
     Result<void> result_;
 };
 
+/// A backup reads the files without the engine, which learns of a bad sector only by reading it itself.
+Result<void> read_for_backup(const ReadFile& file, std::uint64_t offset, std::size_t length, Bytes& out) {
+    const Result<void> read = file.read(offset, length, out);
+    if (read || read.error().code != Code::io) return read;
+    return fail(Code::io, read.error().detail + ". Run `ashlar scrub` on that node, so that it repairs the file");
+}
+
 Result<std::uint64_t> mark_of(const ReadFile& file, bool whole, const std::atomic<bool>& cancelled) {
     kit::Hasher hash(file.size());
     Bytes bytes;
     auto add = [&](std::uint64_t offset, std::uint64_t length) -> Result<void> {
-        if (auto read = file.read(offset, static_cast<std::size_t>(length), bytes); !read) return read;
+        if (auto read = read_for_backup(file, offset, static_cast<std::size_t>(length), bytes); !read) return read;
         hash.add(bytes);
         return {};
     };
@@ -131,7 +138,7 @@ std::unique_ptr<Work> read_piece(Disk& disk, const std::string& path, std::uint6
     return std::make_unique<Step>([&disk, path, offset, bytes, out = std::move(out)]() -> Result<void> {
         auto file = disk.open(path);
         if (!file) return file.error();
-        return (*file)->read(offset, bytes, *out);
+        return read_for_backup(**file, offset, bytes, *out);
     });
 }
 

@@ -196,11 +196,12 @@ Healing AdminJobs::fate(const ScrubReport::Bad& bad, const std::set<repair::BadB
         if (!changes_.worn()) return Healing::rewritten;
         return changes_.worn()->empty() ? Healing::rewriting : Healing::kept;
     }
-    if (block.at_hand) {
-        for (const BadBlock& left : engine_.rewriting())
-            if (left.file == block.file) return left.detail.empty() ? Healing::rewriting : Healing::kept;
-        return Healing::rewritten;
+    // A block that the engine is still trying to read counts as being repaired, so that `ashlar scrub` waits for it.
+    for (const BadBlock& left : engine_.rewriting()) {
+        if (left.file != block.file || left.at_hand != block.at_hand) continue;
+        return !left.detail.empty() ? Healing::kept : block.at_hand ? Healing::rewriting : Healing::refilling;
     }
+    if (block.at_hand) return Healing::rewritten;
     if (!block_repair_.was_discarded(block))
         return to_discard.contains({block.file, block.offset}) ? Healing::refilling : Healing::kept;
     const bool is_missing = bad.table == TableId{} ? base::holds_any(missing_.tokens(), block.tokens)

@@ -23,7 +23,7 @@ std::string own_trouble(const SurveyedMember& member, Epoch epoch) {
     if (condition.disk_hangs) return "has a disk that does not complete syncs";
     if (condition.rebuilding) return "is being rebuilt";
     if (condition.rejects_writes) return "is rejecting writes";
-    if (condition.damaged) return "has a corrupt block that it cannot repair";
+    if (condition.damaged) return "has a damaged data file";
     if (condition.awaits_hints) return "is still receiving the writes that it missed";
     if (condition.epoch > epoch) return "has a newer ring than the node that was asked";
     return {};
@@ -237,7 +237,7 @@ void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, 
             add_passing_reason(hints + ", and reads could miss those writes", report);
     }
     if (target.condition.damaged)
-        add_passing_reason(name + " has a corrupt block that it cannot repair: its status says what to do", report);
+        add_passing_reason(name + " has a damaged data file: its status says what to do", report);
 }
 
 /// A node with an in-memory engine loses its data when it stops, and must be rebuilt from the other replicas. If such a

@@ -70,7 +70,7 @@ void write_storage(const StatusFacts& status, MetricText& out) {
     out.metric("ashlar_storage_disk_bytes", "Size of the stored data.").value(engine.disk_bytes);
     out.metric("ashlar_storage_log_bytes", "Size of the commit log.").value(engine.log_bytes);
     const EngineHealth& health = status.engine_health;
-    out.metric("ashlar_storage_damaged_files", "Data files with a corrupt block.").value(health.damaged_files);
+    out.metric("ashlar_storage_damaged_files", "Corrupt or unreadable data files.").value(health.damaged_files);
     out.metric("ashlar_storage_compaction_written_bytes_total", "Bytes written by compactions.")
         .value(health.compacted_bytes);
     out.metric("ashlar_storage_cache_misses_total", "Reads that the storage engine's cache could not serve.")

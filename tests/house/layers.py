@@ -46,7 +46,7 @@ PLUGIN_LIBRARIES = {"storage_engine/lsm": r"<lz4\w*\.h>"}
 ALLOWED_WORLD = {
     "plugins/storage_engine/lsm/index_cache.cc": {"<mutex>", "<shared_mutex>"},  # only for the guards of its own lock
     # RocksDB calls these classes from whichever thread is using the database.
-    **{f"plugins/storage_engine/rocksdb/{name}.h": {"<mutex>"} for name in ("commit_log", "database", "deferred_disk", "job_queue")},
+    **{f"plugins/storage_engine/rocksdb/{name}.h": {"<mutex>"} for name in ("commit_log", "database", "deferred_disk", "job_queue", "watched_disk")},
     "interfaces/kit/invariant.h": {"<cstdio>"},  # This header prints the name of a failed invariant before the process stops.
 }
 FORBIDDEN_SYMBOLS = re.compile(

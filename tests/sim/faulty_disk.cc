@@ -1,6 +1,7 @@
 #include "faulty_disk.h"
 
 #include <algorithm>
+#include <map>
 #include <mutex>
 #include <utility>
 
@@ -34,6 +35,17 @@ struct FaultyDisk::State {
                 return {fail(*code, kit::text("injected failure: ", name_of(kind), " ", path)), false, false};
         }
         return {};
+    }
+    struct BadBytes {
+        std::uint64_t from, end;
+    };
+    std::multimap<std::string, BadBytes> bad_sectors;  ///< by path
+    bool fails_all_reads = false;
+    bool is_unreadable(const std::string& path, std::uint64_t offset, std::uint64_t length) const {
+        const auto [first, end] = bad_sectors.equal_range(path);
+        return fails_all_reads || std::any_of(first, end, [&](const auto& bad) {
+                   return offset < bad.second.end && bad.second.from < offset + length;
+               });
     }
     FaultyDisk::PageCache pages = FaultyDisk::PageCache::by_chance;
     bool has_page(std::uint64_t offset) const {
@@ -130,6 +142,7 @@ public:
         std::lock_guard lock(state_->mutex);
         auto now = state_->turn(CallKind::read, path_, length);
         if (now.error) return *now.error;
+        if (state_->is_unreadable(path_, offset, length)) return fail(Code::io, "injected read error: " + path_);
         read_at(*file_, offset, length, out);
         return {};
     }
@@ -140,6 +153,7 @@ public:
     bool read_now(std::uint64_t offset, std::size_t length, Bytes& out) const noexcept override {
         std::lock_guard lock(state_->mutex);
         if (state_->turn(CallKind::read, path_, length).error || !state_->has_page(offset)) return false;
+        if (state_->is_unreadable(path_, offset, length)) return false;
         read_at(*file_, offset, length, out);
         return out.size() == length;
     }
@@ -189,6 +203,21 @@ void FaultyDisk::fail_reads(std::string path_piece, Code code) {
     });
 }
 
+void FaultyDisk::fail_sectors(const std::string& path, std::uint64_t from, std::uint64_t length) {
+    std::lock_guard lock(state_->mutex);
+    state_->bad_sectors.emplace(path, State::BadBytes{from, from + length});
+}
+
+void FaultyDisk::mend_sectors() {
+    std::lock_guard lock(state_->mutex);
+    state_->bad_sectors.clear();
+}
+
+void FaultyDisk::fail_all_reads(bool fails) {
+    std::lock_guard lock(state_->mutex);
+    state_->fails_all_reads = fails;
+}
+
 void FaultyDisk::set_page_cache(PageCache pages) {
     std::lock_guard lock(state_->mutex);
     state_->pages = pages;
@@ -209,6 +238,7 @@ std::unique_ptr<FaultyDisk> FaultyDisk::crash(std::uint64_t seed, Loss loss) con
     auto after = std::make_shared<State>();
     after->tree = state_->tree.power_cut(loss, seed);
     after->capacity = state_->capacity;
+    after->bad_sectors = state_->bad_sectors;
     return std::unique_ptr<FaultyDisk>(new FaultyDisk(std::move(after)));
 }
 
@@ -290,6 +320,7 @@ Result<std::unique_ptr<AppendFile>> FaultyDisk::create(const std::string& path) 
     auto made = state_->tree.create(path, false);
     if (now.error) return *now.error;
     if (!made) return made.error();
+    state_->bad_sectors.erase(path);
     return std::unique_ptr<AppendFile>(std::make_unique<MemoryAppendFile>(state_, *made, path));
 }
 
@@ -329,7 +360,10 @@ Result<void> FaultyDisk::remove(const std::string& path) noexcept {
 }
 
 Result<void> FaultyDisk::rename(const std::string& from, const std::string& to) noexcept {
-    return state_->change(CallKind::rename, to, [&] { return state_->tree.rename(from, to); });
+    return state_->change(CallKind::rename, to, [&] {
+        state_->bad_sectors.erase(to);
+        return state_->tree.rename(from, to);
+    });
 }
 
 Result<void> FaultyDisk::link(const std::string& from, const std::string& to) noexcept {

@@ -66,6 +66,12 @@ public:
     void fail_reads(std::string path_piece, Code code = Code::io);  ///< of files whose path contains the piece
     void heal() { judge(nullptr); }
 
+    /// Reads that touch these bytes fail with io, also after a crash, until another file takes the name.
+    void fail_sectors(const std::string& path, std::uint64_t from, std::uint64_t length);
+    void mend_sectors();
+    /// While this is set, every read fails with io, and all other calls work. A crash ends it.
+    void fail_all_reads(bool fails);
+
     /// This call (counted from 1) is under way when the power goes: it fails, a change of it may survive the crash,
     /// and every call behind it fails without doing anything.
     void cut_power_at(std::uint64_t number);

@@ -64,7 +64,7 @@ Node::Components::Components(Parts given)
       anti_entropy({forest, range_hashes, engine, joiner, works, members, catalogue, fence, entries, commits, hints,
                     missing, past_actors, coordinator.background_pace(), parts.limits, *parts.log, *parts.meter},
                    parts.random->next() >> 1),
-      block_repair(engine, commits, missing, catalogue, hints, *parts.log, *parts.meter),
+      block_repair(engine, commits, missing, catalogue, members, hints, *parts.log, *parts.meter),
       leftovers(engine, forest, works, catalogue, hints, *parts.log),
       ring_mover(mover_parts()),
       load_survey(

@@ -1,5 +1,6 @@
 #include "repair/bad_block_repair.h"
 
+#include <algorithm>
 #include <map>
 
 #include "kit/invariant.h"
@@ -12,6 +13,24 @@ namespace {
 constexpr Duration absence_pause = seconds(1);
 /// Damaged blocks are collected for this long and repaired together, since each repair uses one of 65,535 writer IDs.
 constexpr Duration heal_pause = seconds(10);
+
+/// Whether this node serves some of these tokens of a table, or of any table if `id` is {0}, for which no other replica
+/// `counts`. A node that is still receiving a partition is not one of its replicas yet.
+bool lacks_replica(tables::Catalogue& catalogue, const StorageEngine& engine, TableId id, TokenRange tokens,
+                   const auto& counts) {
+    const Ring& ring = *catalogue.ring();
+    const auto is_other_replica = [&](NodeId node) { return node != catalogue.self() && counts(node); };
+    for (const port::Table& table : catalogue.tables()) {
+        if ((id != TableId{} && id != table.id) || !engine.may_hold(table.id)) continue;
+        for (std::size_t at = 0; at < ring.claims.size(); ++at) {
+            if (ring.range_of(at).last < tokens.first || tokens.last < ring.range_of(at).first) continue;
+            const std::span<const NodeId> owners = catalogue.at(table.id).placement->owners(ring.claims[at].first);
+            if (std::ranges::count(owners, catalogue.self()) != 0 && std::ranges::none_of(owners, is_other_replica))
+                return true;
+        }
+    }
+    return false;
+}
 
 }  // namespace
 
@@ -33,14 +52,31 @@ void BadBlockRepair::pump(const port::Turn& turn) {
         }
         problem_ = kit::text("a damaged block", of_table(damage.table), " in ", damage.block.file, " at offset ",
                              damage.block.offset, " cannot be repaired: ", why);
-        needs_new_disk_ = needs_new_disk_ || refused_.contains(name) || !waits_for_hints(damage);
+        needs_new_disk_ =
+            needs_new_disk_ || refused_.contains(name) ||
+            !catalogue_.owned_alone(damage.table, damage.block.tokens, engine_).empty() ||
+            lacks_replica(catalogue_, engine_, damage.table, damage.block.tokens, [](NodeId) { return true; });
         if (said_.insert(name).second) log_.write(LogLevel::error, problem_);
     }
-    for (const BadBlock& left : engine_.rewriting())
-        if (!left.detail.empty() && problem_.empty())
-            problem_ = kit::text(
-                left.file, " is damaged on the disk and cannot be rewritten, so a restart may fail: ", left.detail);
     if (!wanted.empty() && !opening_ && heal_at_ <= turn.now.steady) heal(turn, std::move(wanted));
+}
+
+/// Asks the engine each time, so that the status warns from the first failed read.
+std::string BadBlockRepair::problem() const {
+    if (!problem_.empty()) return problem_;
+    const std::vector<BadBlock> pending = engine_.rewriting();
+    for (const BadBlock& block : pending)
+        if (!block.at_hand)
+            return kit::text(block.file, " cannot be read at offset ", block.offset, ", and the node is retrying: ",
+                             block.detail.empty() ? "check the disk and `dmesg`" : block.detail);
+    for (const BadBlock& block : pending)
+        if (!block.detail.empty())
+            return kit::text(block.file,
+                             " is damaged on the disk and cannot be rewritten, so a restart may fail: ", block.detail);
+    if (!pending.empty()) return pending.front().file + " is damaged on the disk and is being rewritten";
+    EngineHealth health;
+    engine_.health(health);
+    return health.damaged_files == 0 ? "" : "a data file is corrupt or cannot be read, and has not been repaired yet";
 }
 
 std::vector<BadBlockRepair::Damage> BadBlockRepair::damaged() const {
@@ -66,16 +102,31 @@ std::set<BadBlockRepair::Name> BadBlockRepair::to_discard() const {
 std::string BadBlockRepair::why_left(const Damage& damage) const {
     if (const std::string what = catalogue_.owned_alone(damage.table, damage.block.tokens, engine_); !what.empty())
         return "no other node has a replica of " + what;
+    if (waits_for_replica(damage))
+        return "it may be the last copy, and is kept until another replica is up and complete";
     if (waits_for_hints(damage))
         return "it may contain hints, and will be discarded once all readable hints have been delivered";
     return {};
 }
 
+/// A block that the disk cannot read may become readable again, and a discard also hides older entries that are intact.
+bool BadBlockRepair::waits_for_replica(const Damage& damage) const {
+    return lacks_replica(catalogue_, engine_, damage.table, damage.block.tokens,
+                         [this](NodeId node) { return is_source(node); });
+}
+
+/// Whether a replica can restore what this node discards. If all replicas are damaged, they must neither all discard
+/// nor all wait, so the one with the highest ID keeps its blocks until another has been repaired.
+bool BadBlockRepair::is_source(NodeId node) const {
+    const wire::RosterEntry* entry = members_.entry(node);
+    if (entry == nullptr || entry->refilling_milli != 0) return false;
+    if (members_.state(node) != PeerState::alive && members_.state(node) != PeerState::slow) return false;
+    return !entry->has(wire::Alarm::damaged_file) || catalogue_.self() < node;
+}
+
 /// Losing a hint forces a repair of every partition, so all readable hints are delivered before the block is discarded.
 bool BadBlockRepair::waits_for_hints(const Damage& damage) const {
-    return tables::may_hold_records(damage.block, damage.table, tables::hint_token) &&
-           !hints_.readable_are_delivered() &&
-           catalogue_.owned_alone(damage.table, damage.block.tokens, engine_).empty();
+    return tables::may_hold_records(damage.block, damage.table, tables::hint_token) && !hints_.readable_are_delivered();
 }
 
 /// Every attempt uses up a writer ID, so a postponed block is tried again only while the disk accepts and syncs writes.

@@ -26,6 +26,12 @@ void disable_read_ahead(const FileDescriptor& file) {
     (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_RANDOM);
 }
 
+/// Makes the next read of a tiny file go to the device, so that it shows whether the disk still works (ashlar/disk.h).
+void uncache_if_tiny(const FileDescriptor& file, off_t bytes) {
+    constexpr off_t sector_bytes = 512;
+    if (bytes <= sector_bytes) (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+}
+
 }  // namespace
 
 std::uint32_t direct_alignment(const struct statx& facts) {
@@ -57,6 +63,7 @@ Result<void> OpenFiles::open(File& file) {
     if (file.device != facts.st_dev || file.inode != facts.st_ino)
         return fail(Code::io, kit::text(name, " was replaced by another file while it was in use"));
     disable_read_ahead(*opened);
+    uncache_if_tiny(*opened, facts.st_size);
     file.open = std::move(opened);
     return {};
 }

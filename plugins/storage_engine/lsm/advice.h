@@ -12,6 +12,14 @@ inline constexpr View damage_advice =
     ". Nothing was changed. Restore a copy of the whole data directory that was taken after this node last ran, or "
     "start with an empty directory as a new node without data";
 
+/// Adds advice to an I/O error that prevents a start.
+inline Error with_read_advice(const Error& error) {
+    if (error.code != Code::io) return error;
+    return fail(error.code, kit::text(error.detail,
+                                      ". Check the disk and `dmesg`, and start the node again. If the "
+                                      "error persists, replace the node"));
+}
+
 /// Opens a file that the manifest lists.
 inline Result<std::unique_ptr<ReadFile>> open_listed(Disk& disk, const std::string& name) {
     auto file = disk.open(name);

@@ -10,13 +10,12 @@ namespace {
 
 /// Whether a fault still makes reads fail.
 bool is_in_the_way(const Version& version, const Table& table, const Fault& fault) {
-    return fault.is_corrupt &&
-           !version.range_tombstones->hidden_in(table.facts(), *table.portion(fault.table)).holds_all(fault.tokens);
+    return !version.range_tombstones->hidden_in(table.facts(), *table.portion(fault.table)).holds_all(fault.tokens);
 }
 
 void add_bad_blocks(const Version& version, const Table& table, std::vector<BadBlock>& out) {
     for (const Fault& fault : table.faults().all())
-        if (is_in_the_way(version, table, fault))
+        if (fault.is_lost() && is_in_the_way(version, table, fault))
             out.push_back(BadBlock{table.name(), fault.offset, fault.tokens, fault.cause});
 }
 
@@ -43,13 +42,38 @@ std::vector<BadBlock> bad_blocks_of(const Version& version) {
     return out;
 }
 
+bool has_read_errors(const Version& version, const Table& table) {
+    return table.faults().find([&](const Fault& fault) {
+        return fault.read_error != nullptr && is_in_the_way(version, table, fault);
+    }) != nullptr;
+}
+
+std::vector<Fault> read_errors_of(const Version& version, const Table& table) {
+    std::vector<Fault> out = table.faults().all();
+    std::erase_if(out, [&](const Fault& fault) { return !fault.read_error || !is_in_the_way(version, table, fault); });
+    return out;
+}
+
+std::vector<BadBlock> undecided_blocks_of(const Version& version) {
+    std::vector<BadBlock> out;
+    for (const auto& level : version.levels)
+        for (const TablePtr& table : level) {
+            const auto is_undecided = [&](const Fault& one) {
+                return !one.is_lost() && is_in_the_way(version, *table, one);
+            };
+            if (const Fault* fault = table->faults().find(is_undecided))
+                out.push_back(BadBlock{table->name(), fault->offset, fault->tokens, fault->cause});
+        }
+    return out;
+}
+
 void forgive_deleted(const Version& version) {
     for (const auto& level : version.levels)
         for (const TablePtr& table : level) {
             if (!table->damaged()) continue;
             table->forgive();
-            if (table->faults().find([&](const Fault& fault) { return is_in_the_way(version, *table, fault); }))
-                table->mark_damaged();
+            const auto is_bad = [&](const Fault& one) { return one.is_lost() && is_in_the_way(version, *table, one); };
+            if (table->faults().find(is_bad) != nullptr) table->mark_damaged();
         }
 }
 
@@ -84,9 +108,11 @@ TableId table_of_block(const Version& version, const BadBlock& bad) {
 
 Result<std::vector<RangeTombstone>> range_tombstones_for(const Version& version, const Table& table,
                                                          const BadBlock& bad, const PurgePermits& permits) {
-    const auto is_there = [&](const Fault& one) { return one.offset == bad.offset; };
-    if (table.faults().find(is_there) == nullptr)
+    if (table.faults().find([&](const Fault& one) { return one.offset == bad.offset; }) == nullptr)
         return fail(Code::not_found, kit::text(bad.file, " has no bad block at offset ", bad.offset));
+    const auto is_there = [&](const Fault& one) { return one.offset == bad.offset && one.is_lost(); };
+    if (table.faults().find(is_there) == nullptr)
+        return fail(Code::overloaded, kit::text("the I/O error at offset ", bad.offset, " of ", bad.file, " may pass"));
     const Fault* fault = table.faults().find([&](const Fault& one) {
         return is_there(one) && bad.tokens.holds(one.tokens.first) && bad.tokens.holds(one.tokens.last);
     });

@@ -1,6 +1,6 @@
 // Blocks that cannot be read any more: which there are, and what must be hidden so that they stand in nobody's way.
 //
-// Pure, loop only.
+// Pure. The functions that only look at a version may run on any thread, and the others on the loop.
 #pragma once
 
 #include <vector>
@@ -15,6 +15,12 @@ namespace ashlar::lsm {
 /// The bad blocks that reads have met and no range tombstone covers. A file that cannot be opened has one for each
 /// table.
 std::vector<BadBlock> bad_blocks_of(const Version& version);
+
+/// The faults of a file that are I/O errors and that no range tombstone covers, whether or not they count as lost.
+bool has_read_errors(const Version& version, const Table& table);
+std::vector<Fault> read_errors_of(const Version& version, const Table& table);
+/// Returns one block for each file with an I/O error that has neither passed nor lasted long enough yet.
+std::vector<BadBlock> undecided_blocks_of(const Version& version);
 
 /// Lets the damaged files be written anew whose bad blocks have all been hidden.
 void forgive_deleted(const Version& version);

@@ -28,7 +28,7 @@ Result<Segment> read_segment(Disk& disk, std::uint64_t number, std::uint64_t dir
     auto file = disk.open(name);
     if (!file) return file.error();
     if (auto done = (*file)->read(0, static_cast<std::size_t>((*file)->size()), s.bytes); !done)
-        return fail(done.error().code, kit::text("reading ", name, ": ", done.error().detail));
+        return with_read_advice(fail(done.error().code, kit::text("reading ", name, ": ", done.error().detail)));
     auto header = decode_header(s.bytes, log_magic, name);
     if (!header) return header.error().code == Code::corrupt ? damaged(name, header.error().detail) : header.error();
     if (header->number != number || header->directory != directory)

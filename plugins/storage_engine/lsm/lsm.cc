@@ -232,7 +232,8 @@ void Lsm::health(EngineHealth& out) const noexcept {
     out.maintenance_backlog_percent = static_cast<std::uint32_t>(maintenance_->backlog_percent());
     out.write_slowdown_percent = static_cast<std::uint32_t>(maintenance_->slowdown_percent());
     for (const auto& level : s.version->levels)
-        for (const TablePtr& table : level) out.damaged_files += table->damaged() ? 1 : 0;
+        for (const TablePtr& table : level)
+            out.damaged_files += table->damaged() || has_read_errors(*s.version, *table) ? 1 : 0;
     out.compacted_bytes = maintenance_->figures().compacted_bytes;
     out.cache_misses = context_.cache.misses() + context_.index_cache->misses();
 }
@@ -263,7 +264,8 @@ void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
     take("compacted_bytes", u.compacted_bytes, "ashlar_lsm_compaction_written_bytes_total",
          "Bytes written by compactions.");
     take("forgotten_entries", u.forgotten, "ashlar_lsm_purged_entries_total", "Tombstones purged by compactions.");
-    take("damaged_tables", now.damaged_files, "ashlar_lsm_damaged_tables", "SSTables with a corrupt block.");
+    take("damaged_tables", now.damaged_files, "ashlar_lsm_damaged_tables",
+         "SSTables with a corrupt or unreadable block.");
     take("log_syncs", s.syncs, "ashlar_lsm_log_syncs_total", "Syncs of the commit log.");
     take("cache_hits", context_.cache.hits(), "ashlar_lsm_cache_hits_total", "Block cache hits.");
     take("cache_misses", context_.cache.misses(), "ashlar_lsm_cache_misses_total",

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "damage.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
 #include "maintenance_task.h"
@@ -14,9 +15,9 @@ namespace {
 
 constexpr Duration look_at_space_every = seconds(5);  // others fill the disk, too, or take the directory away
 constexpr Duration look_in_need_every = seconds(1);
+constexpr Duration retry_reads_every = seconds(1);
 constexpr Duration look_for_work_every = seconds(60);
 constexpr std::size_t files_per_permit = 256;
-constexpr std::uint32_t read_failures_max = 3;  // then a file counts as damaged
 constexpr std::uint32_t failures_max = 10;      // in a row, a pause of the kernel between them: then writes wait for it
 
 bool due(WallTime last, WallTime now, Duration every) {
@@ -43,6 +44,9 @@ std::unique_ptr<Work> Maintenance::next(std::uint64_t budget_bytes, WallTime now
                             state_.space.near(state_.context.tuning.disk_reserve_bytes);
     const bool look_at_space = due(looked_at_space_, now, is_in_need ? look_in_need_every : look_at_space_every);
     if (look_at_space) looked_at_space_ = now;
+    const bool look_for_errors = due(looked_for_read_errors_, now, retry_reads_every);
+    if (look_for_errors) looked_for_read_errors_ = now;
+    const bool retries_reads = look_for_errors && look_for_read_errors();
     find_old_segments();
     if (std::exchange(has_changed_, false)) drop_spent_range_tombstones();
     note_memtable_age(now);
@@ -50,11 +54,12 @@ std::unique_ptr<Work> Maintenance::next(std::uint64_t budget_bytes, WallTime now
     const bool may_try = !starving_ || look_at_space || (compaction_ != nullptr && compaction_->precedes_flush);
     Task* task = !state_.gone && may_try ? choose(now) : nullptr;
     ObsoleteFiles obsolete = graveyard_.collect();
-    if (task == nullptr && obsolete.empty() && !look_at_space) return nullptr;
+    if (task == nullptr && obsolete.empty() && !look_at_space && !retries_reads) return nullptr;
     busy_ = true;
     auto slice = std::make_unique<Slice>(*this, task, std::move(obsolete), std::max<std::uint64_t>(budget_bytes, 1));
     // While a sync is under way nobody can say which segments there are.
     if (look_at_space && state_.log != nullptr && !state_.gone) slice->expected_ = expected_files();
+    if (retries_reads) slice->to_retry_ = state_.version;
     if (task != nullptr) slice->edit_ = edit_for(*task);
     slice->new_manifest_ = manifest_is_worn();
     return slice;
@@ -267,6 +272,11 @@ void Maintenance::finished(Slice& slice) {
         if (!state_.space.below(state_.context.tuning.disk_reserve_bytes)) starving_ = false;
     }
     if (slice.expected_.version != nullptr) miss(slice);
+    if (slice.to_retry_ != nullptr) is_disk_failing_ = slice.retried_.is_disk_failing;
+    if (slice.retried_.has_changed) {
+        forgive_deleted(*state_.version);
+        look_ = true;
+    }
     if (slice.error_) return failed(*slice.task_, *slice.error_, slice.final_);
     if (!slice.complete_) return;
     if (slice.task_->sampled != nullptr) {
@@ -337,13 +347,8 @@ void Maintenance::install_flush(const Task& task, Version& next) {
 bool Maintenance::failed_for_inputs(const Task& task, const Error& error) {
     if (task.rewrite == nullptr || (error.code != Code::corrupt && error.code != Code::io)) return false;
     std::vector<TablePtr> inputs = task.rewrite->inputs();
-    bool damaged = std::any_of(inputs.begin(), inputs.end(), [](const TablePtr& t) { return t->damaged(); });
-    bool unread = false;
-    for (const TablePtr& table : inputs) {
-        unread = unread || table->read_failures() != 0;
-        if (table->read_failures() >= read_failures_max) table->mark_damaged();
-    }
-    if (damaged || unread) return true;
+    const auto is_faulty = [this](const TablePtr& t) { return t->damaged() || has_read_errors(*state_.version, *t); };
+    if (std::ranges::any_of(inputs, is_faulty)) return true;
     if (error.code == Code::io || inputs.empty()) return false;
     // Entries that will not join, in blocks that are whole: leave the files alone rather than lose any.
     for (const TablePtr& table : inputs) table->mark_damaged();

@@ -79,6 +79,7 @@ private:
     std::uint64_t log_floor() const;
     bool counts(const BadBlock& worn, std::uint64_t manifest) const;
     std::string in_the_way_of(const BadBlock& worn) const;
+    bool look_for_read_errors();
     void leave_worn_log();
     ExpectedFiles expected_files() const;
     bool manifest_is_worn() const;
@@ -115,6 +116,9 @@ private:
     bool is_missing_some_ = false;  ///< files were, at the last look
     bool is_wait_told_ = false;     ///< that was said, and no task has ended well since
     WallTime looked_at_space_;
+    WallTime looked_for_read_errors_;
+    bool had_read_errors_ = false;     ///< at that look
+    bool is_disk_failing_ = false;     ///< It failed every read at the latest retry.
     std::uint32_t failures_ = 0;       ///< in a row, of slices that may be tried again
     std::string last_failure_;         ///< of a slice, until one succeeds
     std::vector<BadBlock> worn_;       ///< a file each: bad on the disk, and at hand

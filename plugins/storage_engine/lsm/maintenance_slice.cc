@@ -15,6 +15,7 @@ void Maintenance::Slice::run() noexcept {
     Disk& disk = maintenance_.state_.context.disk;
     obsolete_.carry_out(disk);
     missing_ = missing_files(disk, expected_);
+    if (to_retry_ != nullptr) retried_ = retry_reads(maintenance_.state_.context, *to_retry_);
     if (task_ != nullptr) {
         auto done = advance();
         if (done)

@@ -3,6 +3,7 @@
 
 #include "maintenance.h"
 #include "missing.h"
+#include "read_retries.h"
 
 namespace ashlar::lsm {
 
@@ -34,6 +35,8 @@ private:
     std::uint64_t budget_bytes_;
     ExpectedFiles expected_;  ///< to be looked for; none: not this time
     std::vector<BadBlock> missing_;
+    VersionPtr to_retry_;  ///< If it is set, the reads that have failed in this version are repeated.
+    RetriedReads retried_;
     Edit edit_;                  ///< but for what the lane adds
     bool new_manifest_ = false;  ///< the one in force is bad on the disk
     std::uint64_t sampled_gain_ = 0;

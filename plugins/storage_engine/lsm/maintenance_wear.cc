@@ -38,7 +38,28 @@ std::vector<BadBlock> Maintenance::rewriting() const {
         out.push_back(worn);
         out.back().detail = in_the_way_of(worn);
     }
+    for (BadBlock& block : undecided_blocks_of(*state_.version)) {
+        block.detail = state_.closed ? state_.closed->detail : is_disk_failing_ ? "the disk fails every read" : "";
+        out.push_back(std::move(block));
+    }
     return out;
+}
+
+/// Returns whether any SSTable has read errors, and logs the first.
+bool Maintenance::look_for_read_errors() {
+    const Version& version = *state_.version;
+    for (const auto& level : version.levels)
+        for (const TablePtr& table : level) {
+            if (!has_read_errors(version, *table)) continue;
+            if (std::exchange(had_read_errors_, true)) return true;
+            if (const std::vector<Fault> faults = read_errors_of(version, *table); !faults.empty())
+                state_.context.log.write(LogLevel::warn,
+                                         kit::text("the read at offset ", faults[0].offset, " of ", table->name(),
+                                                   " failed and will be retried: ", faults[0].cause));
+            return true;
+        }
+    had_read_errors_ = is_disk_failing_ = false;
+    return false;
 }
 
 std::string Maintenance::in_the_way_of(const BadBlock& worn) const {

@@ -46,5 +46,6 @@ plugin_sources = files(
   'table_reader.cc',
   'tuning.cc',
   'version.cc',
+  'read_retries.cc',
 )
 plugin_deps = [lz4]

@@ -135,7 +135,7 @@ Result<void> Recovery::read_current() {
         return {};
     }
     auto contents = read_current_manifest(context_.disk, context_.directory);
-    if (!contents) return contents.error();
+    if (!contents) return with_read_advice(contents.error());
     contents_ = std::move(*contents);
     // The number of a file that has been deleted may be given again.
     std::erase_if(contents_.retired.range_tombstones,

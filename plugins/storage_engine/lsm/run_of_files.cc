@@ -98,7 +98,7 @@ private:
         if (portion_ == nullptr) return {};
         hidden_ = range_tombstones_.empty() ? HiddenTokens() : range_tombstones_.hidden_in(file_->facts(), *portion_);
         if (!shows(portion_->tokens)) return {};
-        if (file_->broken()) return *file_->broken();
+        if (const std::optional<Error> broken = file_->broken()) return *broken;
         sections_ = reached_by(span_, file_->directory(*portion_).sections);
         return {};
     }

@@ -6,6 +6,7 @@
 
 #include "kit/text.h"
 #include "names.h"
+#include "read_retries.h"
 
 namespace ashlar::lsm {
 namespace {
@@ -35,12 +36,18 @@ public:
             check_manifest();
             for (const auto& [number, length] : segments_) check_frames(log_name(number), log_magic, length);
         }
-        while (checked_ < tables_.size() && bytes - before < budget_bytes) check_some(*tables_[checked_]);
+        while (checked_ < tables_.size() && bytes - before < budget_bytes && !is_disk_failing_) {
+            const std::size_t found = bad.size();
+            check_some(*tables_[checked_]);
+            // Going on would report every block, and have every file rewritten.
+            is_disk_failing_ = bad.size() > found && fails_every_read(state_.context.disk);
+        }
     }
     Result<void> finish() noexcept override {
         let_go();
-        left = !tables_.empty();
+        left = !tables_.empty() && !is_disk_failing_;
         maintenance_.mend(bad, manifest_number_);
+        if (is_disk_failing_) return fail(Code::io, "the disk fails every read: check the disk and `dmesg`");
         return {};
     }
 
@@ -75,8 +82,8 @@ private:
     /// The next blocks of a table, or what can be said of it without any.
     void check_some(const Table& table) {
         const std::vector<Portion>& portions = table.facts().portions;
-        if (table.broken()) {
-            for (const Fault& fault : table.faults().all()) report(table, fault.offset, fault.tokens, *table.broken());
+        if (const std::optional<Error> broken = table.broken()) {
+            for (const Fault& fault : table.faults().all()) report(table, fault.offset, fault.tokens, *broken);
         } else {
             if (at_.portion == 0 && at_.section == 0 && at_.index == nullptr) check_ends(table);
             const PortionDirectory& directory = table.directory(portions[at_.portion]);
@@ -194,6 +201,7 @@ private:
     std::size_t checked_ = 0;     ///< of them, since they were last let go
     Progress at_;                 ///< in the table after these
     bool begun_ = false;
+    bool is_disk_failing_ = false;
     std::vector<std::pair<std::uint64_t, std::uint64_t>> segments_;
     std::uint64_t manifest_number_;
     std::uint64_t manifest_bytes_;

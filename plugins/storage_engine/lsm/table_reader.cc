@@ -5,8 +5,10 @@
 #include "advice.h"
 #include "bloom.h"
 #include "engine_context.h"
+#include "kit/invariant.h"
 #include "kit/text.h"
 #include "names.h"
+#include "read_retries.h"
 #include "transient_error.h"
 
 namespace ashlar::lsm {
@@ -14,6 +16,7 @@ namespace {
 
 /// Checking and unpacking more than this would hold up the loop for longer than handing it to a lane does.
 constexpr std::uint32_t loop_block_bytes_max = 32 * 1024;
+constexpr int directory_attempts = 3;
 
 Fault fault_of(const SectionIndex& index, std::size_t i) {
     const BlockPlace place = index.place(i);
@@ -22,6 +25,15 @@ Fault fault_of(const SectionIndex& index, std::size_t i) {
 
 Fault fault_of(const Section& section) {
     return {section.offset, section.index.offset + section.index.bytes, section.table, section.tokens};
+}
+
+Fault whole_file(const TableFacts& facts) {
+    return {0, 0, facts.portions.front().table, facts.portions.front().tokens};
+}
+
+/// Returns null if the read has found corruption.
+std::shared_ptr<ReadError> read_error_at(BlockPlace place, const Error& error) {
+    return error.code == Code::corrupt ? nullptr : std::make_shared<ReadError>(place);
 }
 
 }  // namespace
@@ -43,15 +55,18 @@ Result<std::shared_ptr<Table>> Table::open(EngineContext& context, const TableFa
     table->file_ = std::move(*file);
     std::uint64_t bytes_read = 0;
     auto directory = table->read_directory(bytes_read);
+    const auto has_io_error = [&directory] { return !directory && directory.error().code == Code::io; };
+    for (int attempt = 1; attempt < directory_attempts && has_io_error(); ++attempt)
+        directory = table->read_directory(bytes_read);
     if (directory) {
         table->take_directory(context, std::move(*directory));
         table->unused_bytes_ = table->file_->size() - facts.file_bytes;
         return table;
     }
     const Error error = fail(directory.error().code, kit::text(table->name(), ": ", directory.error().detail));
-    if (error.code != Code::corrupt && error.code != Code::io) return error;
-    table->broken_ = error;
-    table->note_rest({0, 0, facts.portions.front().table, facts.portions.front().tokens}, directory.error().detail);
+    if (error.code != Code::corrupt && !has_io_error()) return error;
+    if (has_io_error() && fails_every_read(context.disk)) return with_read_advice(error);
+    table->note_rest(whole_file(facts), directory.error());
     return table;
 }
 
@@ -66,7 +81,7 @@ Result<std::shared_ptr<Table>> Table::adopt(EngineContext& context, const std::s
     return table;
 }
 
-void Table::take_directory(EngineContext& context, Directory directory) {
+void Table::take_directory(EngineContext& context, Directory directory) const {
     directory_ = std::move(directory);
     std::size_t sections = 0;
     for (const PortionDirectory& portion : directory_) {
@@ -76,6 +91,36 @@ void Table::take_directory(EngineContext& context, Directory directory) {
     index_cache_ = context.index_cache;
     indexes_ = std::make_shared<IndexCache::Shelf>(index_cache_, sections);
     memory_bytes_ += indexes_->memory_bytes();
+    is_broken_ = false;
+}
+
+std::optional<Error> Table::broken() const {
+    if (!is_broken_) return std::nullopt;
+    const Fault* fault = faults_.find([](const Fault&) { return true; });
+    if (!is_broken_) return std::nullopt;
+    kit::invariant(fault != nullptr, "the faults of an SSTable pass only after its directory has been read");
+    const bool is_lost = faults_.find([](const Fault& one) { return one.is_lost(); }) != nullptr;
+    return fail(is_lost ? Code::corrupt : Code::io, kit::text(name(), ": ", fault->cause));
+}
+
+Result<void> Table::read_again(EngineContext& context, const Fault& fault) const {
+    if (is_broken_) {
+        std::uint64_t bytes_read = 0;
+        auto directory = read_directory(bytes_read);
+        if (!directory && directory.error().code != Code::corrupt) return directory.error();
+        if (directory)
+            take_directory(context, std::move(*directory));
+        else
+            note_rest(whole_file(facts_), directory.error());
+        return {};
+    }
+    const BlockPlace place = fault.read_error->place;
+    Bytes sealed;
+    const Result<void> done = read(place.offset, place.bytes, sealed);
+    if (!done && done.error().code != Code::corrupt) return done;
+    const auto raw = done ? open_block(sealed, seed_.value(place.offset)) : Result<Bytes>(done.error());
+    if (!raw) (void)note(fault, place, fail(Code::corrupt, raw.error().detail));
+    return {};
 }
 
 std::string Table::name() const {
@@ -86,28 +131,32 @@ Error Table::with_place(std::uint64_t offset, const Error& error) const {
     return fail(error.code, kit::text(name(), " at offset ", offset, ": ", error.detail));
 }
 
-/// Remembers where a read has failed, unless the cause is a passing one. Returns `error` with its place.
-Error Table::note(Fault fault, const Error& error) const {
+/// Remembers that the read of `place` has failed, unless the disk is not the cause. Returns `error` with its place, and
+/// with the code `corrupt` if the block is lost.
+Error Table::note(Fault fault, BlockPlace place, const Error& error) const {
     if (is_transient(error)) return with_place(fault.offset, error);
     fault.cause = error.detail;
-    fault.is_corrupt = error.code == Code::corrupt;
-    faults_.add(fault);
-    if (fault.is_corrupt)
-        mark_damaged();
-    else
-        read_failures_.fetch_add(1, std::memory_order_relaxed);
-    return with_place(fault.offset, error);
+    fault.read_error = read_error_at(place, error);
+    if (!faults_.add(fault)) return with_place(fault.offset, error);
+    mark_damaged();
+    return with_place(fault.offset, fail(Code::corrupt, error.detail));
 }
 
-/// Marks everything from a block to the end of the file as corrupt, so that it is all repaired together.
-void Table::note_rest(const Fault& first, const std::string& cause) const {
+/// Marks everything from a block to the end of the file as faulty, so that it is all repaired together.
+void Table::note_rest(const Fault& first, const Error& error) const {
+    const std::shared_ptr<ReadError> read_error = read_error_at({}, error);
     std::uint64_t end = 0;
     for (const Portion& portion : facts_.portions) {
         const std::uint64_t offset = std::exchange(end, end + portion.bytes);
         if (portion.table == first.table)
-            faults_.add({first.offset, end, portion.table, {first.tokens.first, portion.tokens.last}, true, cause});
+            faults_.add({first.offset,
+                         end,
+                         portion.table,
+                         {first.tokens.first, portion.tokens.last},
+                         read_error,
+                         error.detail});
         else if (portion.table > first.table)
-            faults_.add({offset, end, portion.table, portion.tokens, true, cause});
+            faults_.add({offset, end, portion.table, portion.tokens, read_error, error.detail});
     }
     mark_damaged();
 }
@@ -150,8 +199,9 @@ Result<std::uint64_t> Table::verify_ends() const {
 Error Table::note(const Section& section, const Error& error) const {
     Bytes byte;
     const std::uint64_t end = section.index.offset + section.index.bytes;
-    if (file_->read(end - 1, 1, byte) && byte.empty()) note_rest(fault_of(section), error.detail);
-    return note(fault_of(section), error);
+    if (error.code == Code::corrupt && file_->read(end - 1, 1, byte) && byte.empty())
+        note_rest(fault_of(section), error);
+    return note(fault_of(section), section.index, error);
 }
 
 Result<IndexPtr> Table::read_index(const Section& section, Reach reach) const {
@@ -173,7 +223,9 @@ Result<IndexPtr> Table::read_index(const Section& section, Reach reach) const {
 Result<IndexPtr> Table::index(const Section& section, Reach reach, std::optional<IndexCache::Offer> offer) const {
     if (IndexPtr cached = indexes_->find(section.number, reach == Reach::disk)) return cached;
     auto index = read_index(section, reach);
-    if (!index) return reach == Reach::disk ? note(section, index.error()) : note(fault_of(section), index.error());
+    if (!index)
+        return reach == Reach::disk ? note(section, index.error())
+                                    : note(fault_of(section), section.index, index.error());
     if (*index == nullptr || !offer) return index;
     index_cache_->count_miss();
     indexes_->keep(section.number, *index, *offer);
@@ -196,11 +248,11 @@ const Portion* Table::portion(TableId table) const {
     return &facts_.portions[static_cast<std::size_t>(at - tables_.begin())];
 }
 
-/// Returns the portion that may hold the key, or nullptr. Unless the file is broken, it also finds the section.
-const Portion* Table::locate(const EntryKey& key, std::size_t& section) const {
+/// Returns the portion that may hold the key, or nullptr, and finds the section. It fails if the file is broken.
+Result<const Portion*> Table::locate(const EntryKey& key, std::size_t& section) const {
     const Portion* found = portion(key.table);
     if (found == nullptr || !found->tokens.holds(key.token)) return nullptr;
-    if (broken_) return found;
+    if (const std::optional<Error> error = broken()) return *error;
     const BlockIndex& sections = directory(*found).sections;
     section = sections.find(key);
     return section < sections.size() ? found : nullptr;
@@ -208,18 +260,19 @@ const Portion* Table::locate(const EntryKey& key, std::size_t& section) const {
 
 bool Table::may_hold(const EntryKey& key, std::uint64_t hash) const {
     std::size_t section = 0;
-    const Portion* found = locate(key, section);
-    if (found == nullptr || broken_) return found != nullptr;
-    const auto loaded = index(directory(*found).section(*found, section), Reach::disk, IndexCache::Offer::needed);
+    const Result<const Portion*> found = locate(key, section);
+    if (!found || *found == nullptr) return !found;
+    const auto loaded = index(directory(**found).section(**found, section), Reach::disk, IndexCache::Offer::needed);
     return !loaded || bloom_may_hold((*loaded)->filter, hash);
 }
 
 Result<Table::Lookup> Table::get(const EntryKey& key, std::uint64_t hash, Reach reach, BlockCache& cache) const {
     Lookup out;
     std::size_t section = 0;
-    const Portion* found = locate(key, section);
+    const Result<const Portion*> located = locate(key, section);
+    if (!located) return located.error();
+    const Portion* found = *located;
     if (found == nullptr) return out;
-    if (broken_) return *broken_;
     const PortionDirectory& sections = directory(*found);
     IndexPtr index = indexes_->find(sections.first_section + section, reach == Reach::disk);
     if (index == nullptr) {
@@ -282,19 +335,19 @@ Result<void> Table::read_sealed(const SectionIndex& index, std::size_t from, std
     if (done) return done;
     if (from != to) return with_place(first.offset, done.error());
     // Only the end of the file makes a read fail as corrupt.
-    if (done.error().code == Code::corrupt) note_rest(fault_of(index, from), done.error().detail);
-    return note(fault_of(index, from), done.error());
+    if (done.error().code == Code::corrupt) note_rest(fault_of(index, from), done.error());
+    return note(fault_of(index, from), first, done.error());
 }
 
 Result<Bytes> Table::unseal(const SectionIndex& index, std::size_t i, View sealed) const {
     const std::uint64_t offset = index.place(i).offset;
     auto raw = open_block(sealed, seed_.value(offset));
-    if (!raw) return note(fault_of(index, i), fail(Code::corrupt, raw.error().detail));
+    if (!raw) return note(fault_of(index, i), index.place(i), fail(Code::corrupt, raw.error().detail));
     return raw;
 }
 
 Error Table::malformed(const SectionIndex& index, std::size_t i) const {
-    return note(fault_of(index, i), fail(Code::corrupt, "malformed block"));
+    return note(fault_of(index, i), index.place(i), fail(Code::corrupt, "malformed block"));
 }
 
 }  // namespace ashlar::lsm

@@ -2,7 +2,8 @@
 //
 // Immutable but for what reading it found to be damaged, so loop and lanes share it. Only a lane waits for the
 // disk, and only a lane lets go of the last reference (closing a file may block): the engine sees to that. A checksum
-// that does not hold is an error (corrupt) and marks the file, so that compaction leaves it alone.
+// that does not hold is an error (corrupt) and marks the file, so that compaction leaves it alone. An I/O error has the
+// same effects once the block counts as lost (read_retries.h).
 #pragma once
 
 #include <atomic>
@@ -38,7 +39,7 @@ struct BuiltTable {
 class Table {
 public:
     /// Opens a file the manifest names. A damaged one is opened all the same, and every read that crosses it
-    /// fails; a missing one or a newer format is an error.
+    /// fails; a missing one, a newer format or a disk that fails every read is an error.
     static Result<std::shared_ptr<Table>> open(EngineContext& context, const TableFacts& facts);
     /// Opens a file just written.
     static Result<std::shared_ptr<Table>> adopt(EngineContext& context, const std::string& path, BuiltTable built);
@@ -86,14 +87,16 @@ public:
     Result<std::uint64_t> verify_ends() const;
 
     /// Why the whole file cannot be read, if so. It then has a fault for each portion.
-    const std::optional<Error>& broken() const { return broken_; }
+    /// After an I/O error, read_again() may end this state at any time.
+    std::optional<Error> broken() const;
     const FaultList& faults() const { return faults_; }
-    /// How often reading it failed (not for a checksum, nor for what passes).
-    std::uint32_t read_failures() const { return read_failures_.load(std::memory_order_relaxed); }
+    /// Repeats the read of a fault that has a ReadError. If it finds wrong bytes, it succeeds and notes them as a new
+    /// fault. Only maintenance calls it.
+    Result<void> read_again(EngineContext& context, const Fault& fault) const;
     bool damaged() const { return damaged_.load(std::memory_order_relaxed); }
     void mark_damaged() const { damaged_.store(true, std::memory_order_relaxed); }
     /// Its bad blocks may be hidden by now: let it be written anew.
-    void forgive() const { damaged_.store(broken_.has_value(), std::memory_order_relaxed); }
+    void forgive() const { damaged_.store(is_broken_, std::memory_order_relaxed); }
     /// Something is bad on the disk, or the file has no name there any more. All that is in memory or still open, so
     /// it is written anew before a start needs it.
     bool worn() const { return worn_.load(std::memory_order_relaxed); }
@@ -105,29 +108,29 @@ public:
 
 private:
     Table(TableFacts facts, std::uint64_t directory);
-    void take_directory(EngineContext& context, Directory directory);
+    void take_directory(EngineContext& context, Directory directory) const;
     Result<Directory> read_directory(std::uint64_t& bytes_read) const;
-    const Portion* locate(const EntryKey& key, std::size_t& section) const;
+    Result<const Portion*> locate(const EntryKey& key, std::size_t& section) const;
     Result<IndexPtr> read_index(const Section& section, Reach reach) const;
     Result<void> read(std::uint64_t offset, std::uint64_t bytes, Bytes& out) const;
     Error with_place(std::uint64_t offset, const Error& error) const;
-    Error note(Fault fault, const Error& error) const;
+    Error note(Fault fault, BlockPlace place, const Error& error) const;
     Error note(const Section& section, const Error& error) const;
-    void note_rest(const Fault& first, const std::string& cause) const;
+    void note_rest(const Fault& first, const Error& error) const;
 
     TableFacts facts_;
     std::vector<TableId> tables_;  ///< of the portions, close together for a quick search
     SealSeed seed_;
     std::unique_ptr<ReadFile> file_;
-    Directory directory_;
-    std::shared_ptr<IndexCache> index_cache_;
-    std::shared_ptr<IndexCache::Shelf> indexes_;
-    std::uint64_t memory_bytes_ = 0;
+    // These three are set once, and nobody uses them while is_broken_ is true.
+    mutable Directory directory_;
+    mutable std::shared_ptr<IndexCache> index_cache_;
+    mutable std::shared_ptr<IndexCache::Shelf> indexes_;
+    mutable std::atomic<bool> is_broken_{true};
+    mutable std::atomic<std::uint64_t> memory_bytes_{0};
     std::uint64_t unused_bytes_ = 0;
-    std::optional<Error> broken_;
     mutable std::atomic<bool> damaged_{false};
     mutable std::atomic<bool> worn_{false};
-    mutable std::atomic<std::uint32_t> read_failures_{0};
     mutable FaultList faults_;
     mutable std::optional<std::uint64_t> sampled_gain_;
 };

@@ -76,7 +76,7 @@ private:
 
 Database::Database(Host& host)
     : disk_(host.disk()),
-      files_(std::make_shared<HostFiles>(host.disk(), [this] { flush_during_compaction(); })),
+      files_(std::make_shared<HostFiles>(disk_, [this] { flush_during_compaction(); })),
       env_(files_, clock_, jobs_),
       replay_counter_(std::make_unique<ReplayCounter>(replayed_, host.meter())) {}
 
@@ -222,8 +222,10 @@ void Database::note_damage(const std::string& file) {
 }
 
 std::uint64_t Database::damaged_files() const {
+    std::set<std::string> files = disk_.unreadable_files();
     const std::lock_guard lock(mutex_);
-    return damaged_.size();
+    files.insert(damaged_.begin(), damaged_.end());
+    return files.size();
 }
 
 Result<void> Database::run_job(JobQueue::Priority priority) {

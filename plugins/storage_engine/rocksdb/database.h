@@ -17,6 +17,7 @@
 #include "keys.h"
 #include "tuning.h"
 #include "versions.h"
+#include "watched_disk.h"
 
 namespace ashlar::rocks {
 
@@ -36,7 +37,7 @@ public:
 
     rocksdb::DB& db() const { return *db_; }
     const rocksdb::Options& options() const { return options_; }
-    Disk& disk() const { return disk_; }
+    WatchedDisk& disk() const { return disk_; }
     HostFiles& files() const { return *files_; }
     HostClock& clock() const { return *clock_; }
     const JobQueue& jobs() const { return jobs_; }
@@ -51,6 +52,7 @@ public:
     /// Converts a RocksDB failure to an Error, and remembers the SSTable that it names if that file is corrupt.
     Error note_failure(const rocksdb::Status& status);
     void note_damage(const std::string& file);
+    /// Counts the files that are corrupt or cannot be read.
     std::uint64_t damaged_files() const;
 
     // The following methods are called only by maintenance tasks, which run one at a time.
@@ -71,7 +73,7 @@ private:
     Result<void> finish_job(const rocksdb::Status& status = {});
     void flush_during_compaction();
 
-    Disk& disk_;
+    mutable WatchedDisk disk_;
     JobQueue jobs_;
     std::shared_ptr<HostFiles> files_;
     std::shared_ptr<HostClock> clock_ = std::make_shared<HostClock>();

@@ -1,6 +1,7 @@
 #include "maintenance.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "function_work.h"
@@ -8,7 +9,8 @@
 namespace ashlar::rocks {
 namespace {
 
-constexpr Duration check_interval = seconds(1), max_compaction_pause = seconds(64), flush_interval = seconds(86'400);
+constexpr Duration check_interval = seconds(1), retry_interval = seconds(5);
+constexpr Duration max_compaction_pause = seconds(64), flush_interval = seconds(86'400);
 
 /// Whether `time` lies within `span` before now. A future time does not, so a clock that is set back delays nothing.
 bool is_recent(const std::optional<WallTime>& time, Duration span, WallTime now) {
@@ -39,6 +41,7 @@ std::unique_ptr<Work> Maintenance::next(std::uint64_t budget_bytes, WallTime now
         if (auto work = flush(now)) return work;
         if (auto work = compact(now)) return work;
     }
+    if (!is_recent(reads_retried_at_, retry_interval, now) && database_->damaged_files() != 0) return retry_reads(now);
     if (!is_recent(disk_checked_at_, check_interval, now)) return start(now, nullptr, nullptr);
     return writer_.gate().is_full() ? nullptr : sweep(budget_bytes, now);
 }
@@ -92,6 +95,15 @@ std::unique_ptr<Work> Maintenance::reclaim_deleted_ranges(WallTime now) {
         writer_.memtables().freeze();
         compaction_pause_ = {};
     });
+}
+
+std::unique_ptr<Work> Maintenance::retry_reads(WallTime now) {
+    reads_retried_at_ = now;
+    const auto run = [database = database_]() -> Result<void> {
+        database->disk().retry_reads();
+        return {};
+    };
+    return make_work(run, std::identity());
 }
 
 std::unique_ptr<Work> Maintenance::flush(WallTime now) {

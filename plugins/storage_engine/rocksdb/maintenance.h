@@ -34,6 +34,7 @@ private:
     /// (WriteGate::is_blocked()), the Work retries them instead of running the job.
     std::unique_ptr<Work> start(WallTime now, Job job, Then then);
     std::unique_ptr<Work> reclaim_deleted_ranges(WallTime now);
+    std::unique_ptr<Work> retry_reads(WallTime now);
     std::unique_ptr<Work> flush(WallTime now);
     std::unique_ptr<Work> compact(WallTime now);
     std::unique_ptr<Work> sweep(std::uint64_t budget_bytes, WallTime now);
@@ -43,6 +44,7 @@ private:
     std::shared_ptr<Database> database_;
     Writer& writer_;
     std::optional<WallTime> disk_checked_at_, sweeps_checked_at_, flush_period_began_at_;
+    std::optional<WallTime> reads_retried_at_;
 
     /// A compaction that keeps failing is retried less and less often, unless more space has become free.
     WallTime compaction_failed_at_;

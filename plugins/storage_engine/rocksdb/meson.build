@@ -25,6 +25,7 @@ rocksdb_module = shared_module('storage_engine_rocksdb',
   'table_usage.cc',
   'write_gate.cc',
   'writer.cc',
+  'watched_disk.cc',
   name_prefix: '', dependencies: [interfaces, rocksdb_library], install: true, install_dir: plugin_dir,
   link_args: '-Wl,--version-script=' + version_script, link_depends: version_script)
 

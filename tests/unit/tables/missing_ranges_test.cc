@@ -394,6 +394,36 @@ TEST(Healing, ABadBlockIsKeptIfItsDataHasNoOtherCopy) {
     }
 }
 
+TEST(Healing, ABadBlockIsKeptUntilAnotherReplicaIsUp) {
+    TestCluster cluster(3);
+    ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
+    cluster.lose({2, 3});
+    TestNode& ill = cluster.at(1);
+    ill.engine->bad = {BadBlock{"file", 7, TokenRange{1, ~Token{0}}, "Input/output error"}};
+    cluster.run(seconds(60));
+    EXPECT_TRUE(ill.engine->given_up.empty());
+    EXPECT_NE(ill.node->facts().problem.find("may be the last copy"), std::string::npos) << ill.node->facts().problem;
+    EXPECT_FALSE(ill.node->facts().needs_new_disk);
+    cluster.bring_back(2);
+    cluster.run(seconds(15));
+    EXPECT_EQ(ill.engine->given_up.size(), 1u);
+}
+
+TEST(Healing, ABadBlockIsKeptWhileTheOnlyOtherReplicaIsBeingRebuilt) {
+    TestCluster cluster(2, 2);
+    ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
+    cluster.hold_back_comparisons();
+    for (const int node : {1, 2}) {
+        cluster.at(node).engine->bad = {BadBlock{"file", 7, TokenRange{1, ~Token{0}}, "Input/output error"}};
+        cluster.run(seconds(15));
+    }
+    EXPECT_EQ(cluster.at(1).engine->given_up.size(), 1u);
+    EXPECT_TRUE(cluster.at(2).engine->given_up.empty());
+    cluster.let_go();
+    cluster.run(seconds(60));
+    EXPECT_EQ(cluster.at(2).engine->given_up.size(), 1u);
+}
+
 TEST(Healing, AnUnreplicatedTablePreventsDiscardingABadBlockOnlyIfItHasDataOnTheNode) {
     for (const bool is_used : {false, true}) {
         TestCluster cluster(3);
@@ -501,7 +531,7 @@ TEST(Healing, AFileThatTheEngineCannotRewriteIsReported) {
     TestNode& ill = cluster.at(1);
     ill.engine->worn = {BadBlock{"log-7", 0, TokenRange{}, "", true}};
     cluster.run(seconds(3));
-    EXPECT_EQ(ill.node->facts().problem, "") << "it is under way";
+    EXPECT_EQ(ill.node->facts().problem, "log-7 is damaged on the disk and is being rewritten");
     ill.engine->worn[0].detail = "no room";
     cluster.run(seconds(3));
     EXPECT_NE(ill.node->facts().problem.find("no room"), std::string::npos) << ill.node->facts().problem;

@@ -182,6 +182,24 @@ TEST_F(LsmTest, TheLoopReadsWhatTheSystemHasInMemory) {
     EXPECT_EQ(engine->bad_blocks().size(), 1u);
 }
 
+TEST_F(LsmTest, ABadSectorThatComesBackWithWrongBytesIsCorrupt) {
+    tuning.block_cache_bytes = 0;
+    ASSERT_TRUE(fine(open()));
+    ASSERT_TRUE(fine(put(1, "key", "a")));
+    flush();
+    const std::string file = files("table-").front();
+    disk->fail_sectors(file, 0, 1);
+    EXPECT_EQ(engine->snapshot()->get(at(1, "key")).error().code, Code::io);
+    EXPECT_TRUE(engine->bad_blocks().empty());
+    EXPECT_EQ(engine->give_up(engine->rewriting().at(0)).error().code, Code::overloaded) << "the error may pass";
+    disk->mend_sectors();
+    ASSERT_TRUE(disk->flip_bit(file, 8));
+    const auto retry = engine->maintain(1 << 20, WallTime{0} + seconds(3600));
+    retry->run();
+    ASSERT_TRUE(fine(retry->finish()));
+    EXPECT_EQ(engine->bad_blocks().size(), 1u);
+}
+
 TEST_F(LsmTest, TheLoopReadsFewBlocksForOneKey) {
     tuning.block_cache_bytes = 0;
     tuning.l0_compact_tables = 64;
