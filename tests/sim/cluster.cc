@@ -73,6 +73,8 @@ void Cluster::draw() {
     for (const std::string& kind : plan_.without) {
         if (!switch_off(kind, swarm_, storm_)) complain("there is no kind of fault '" + kind + "'");
     }
+    // The operator replaces a disk that has lost the only copy of a block.
+    if (plan_.read_errors && storm_.replace_dead_node_after.us == 0) storm_.replace_dead_node_after = seconds(5);
     if (plan_.feed) draw_feed(SeededRandom(plan_.seed ^ 0x66656564));
     if (storm_.nodes > 1) {
         // Behind a grace nothing that was under way is delivered, not by a machine that stood still either.
@@ -243,6 +245,10 @@ Verdict Cluster::run() {
     schedule(storm_.cut_site_every, &Cluster::cut_site);
     schedule(swarm_.table_change_every, &Cluster::change_table);
     schedule(storm_.ring_change_every, &Cluster::change_ring);
+    if (plan_.read_errors) {
+        schedule(seconds(4), &Cluster::fail_reads);
+        schedule(milliseconds(100), &Cluster::check_read_warning);
+    }
     if (plan_.quotas) {
         schedule(seconds(5), &Cluster::change_quota);
         schedule(seconds(2), &Cluster::try_protection);

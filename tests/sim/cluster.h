@@ -239,6 +239,13 @@ private:
         std::string name, table, key;
     };
     std::vector<Place> places() const;
+    // cluster_read_errors.cc
+    void fail_reads();
+    void check_read_warning();
+    void expect_warning(Machine& machine, Duration length);
+    void expect_kept(Machine& machine, Duration length);
+    void expect_recovery(Machine& machine, Duration within);
+    void check_read_errors();
     // cluster_returns.cc
     std::vector<Machine*> owners_of(const std::string& key);
     void let_two_return();

@@ -91,6 +91,7 @@ void Cluster::heal() {
     if (!wrong() && plan_.quotas) check_quotas();
     if (!wrong() && plan_.groups) compare_lists();
     if (!wrong()) read_all(Consistency{Level::one, 0}, true);
+    if (!wrong() && plan_.read_errors) check_read_errors();
     if (!wrong() && storm_.silent_loss) lose_key_silently();
     if (!wrong() && plan_.groups) let_owner_miss_writes();
     if (!wrong() && plan_.machines) let_machine_die();

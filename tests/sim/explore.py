@@ -32,6 +32,7 @@ MODES = {
     "feed_crdt": ("--engine lsm --feed --resolver crdt", 2),
     "feed_last_write_wins": ("--engine lsm --feed --resolver last_write_wins", 2),
     "feed_memory": ("--engine memory --feed", 2),
+    "read_errors": ("--engine lsm --read-errors", 15),
     "machines": ("--engine lsm --machines", 2),
     "scales": ("--engine lsm --scales", 5),
     "partitioners": (CLUSTER + " --partitioner any", 5),

@@ -252,6 +252,7 @@ void Machine::heal() {
     if (std::exchange(full_, false)) disk_freed_at_ = agenda_.now();
     disk_->cut_power_at(0);
     disk_->set_capacity(std::nullopt);
+    fail_all_reads(false);
 }
 
 }  // namespace ashlar::sim

@@ -73,6 +73,18 @@ public:
     void await_witnesses(bool awaits) { awaits_witnesses_ = awaits; }
     /// Somewhere in a table file a bit, or a whole block, is not what was written. False: there is no such file.
     bool rot();
+    /// A sector of an SSTable fails every read until mend_sectors(). Unless `is_lasting`, the node must not discard
+    /// it. Returns false if there is no SSTable.
+    bool fail_sector(bool is_lasting);
+    void mend_sectors();
+    /// Makes the disk fail every read, or ends that.
+    void fail_all_reads(bool fails);
+    /// These three ask the engine directly, and the first two read all its files.
+    bool is_scrub_clean();
+    bool can_scan() const;
+    bool discards_blocks();
+    /// How many blocks the node has discarded, in all its lives.
+    std::uint64_t discarded_blocks() const { return discarded_blocks_; }
     /// Its engine drops the token of a key, and the node is not told. False: the key had no value here.
     bool lose_silently(const std::string& table, View key);
 
@@ -290,6 +302,7 @@ private:
     bool may_lose_power_again();
     void go_down(Loss loss);
     void replace_disk();
+    std::optional<std::pair<std::string, std::uint64_t>> any_sstable_byte();
     Duration delay(Duration most);
     Duration lane_delay();
     std::optional<Code> judge(const Call& call);
@@ -314,6 +327,8 @@ private:
     bool full_ = false;
     bool harmed_ = false;
     bool rotten_ = false;      ///< this disk
+    bool has_bad_sector_ = false, fails_all_reads_ = false;
+    std::uint64_t discarded_blocks_ = 0;
     bool lost_power_ = false;  ///< at its last end
     Duration wall_offset_{0};
     WallTime wall_least_{0};     ///< in this life, under the planted bug

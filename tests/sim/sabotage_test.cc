@@ -122,6 +122,8 @@ constexpr Planted against_availability[] = {
     BUG(overwrite_needs_read, failing, "refused: "),
     BUG(deny_unknown_key, failing, "unfounded: "),
     BUG(hide_degraded, failing, "unfounded: "),
+    BUG(hide_read_errors, "--read-errors", "reports no problem"),
+    BUG(keep_unreadable_blocks, "--read-errors --without rot", "has not recovered from read errors"),
 };
 INSTANTIATE_TEST_SUITE_P(Availability, PlantedBug, testing::ValuesIn(against_availability), name_of_row);
 

@@ -141,6 +141,9 @@ enum class Sabotage : std::uint8_t {
     overwrite_needs_read,         ///< an overwrite fails unless a strict read of its key succeeds
     deny_unknown_key,             ///< a read that no replica has answered says that the key does not exist
     hide_degraded,                ///< a degraded read is not marked
+    // Of read errors.
+    hide_read_errors = 210,  ///< the node does not hear that reads of its disk have failed
+    keep_unreadable_blocks,  ///< a block in a bad sector is never repaired
 };
 
 /// What keys look like: it matters where their order decides who owns them.

@@ -90,9 +90,13 @@ public:
         return engine_.checkpoint(directory);
     }
     std::unique_ptr<ScrubWork> scrub() noexcept override { return engine_.scrub(); }
-    std::vector<BadBlock> rewriting() const noexcept override { return engine_.rewriting(); }
+    std::vector<BadBlock> rewriting() const noexcept override {
+        return sabotage_ == Sabotage::hide_read_errors ? std::vector<BadBlock>() : engine_.rewriting();
+    }
     bool may_hold(TableId table) const noexcept override { return engine_.may_hold(table); }
-    std::vector<BadBlock> bad_blocks() const noexcept override { return engine_.bad_blocks(); }
+    std::vector<BadBlock> bad_blocks() const noexcept override {
+        return sabotage_ == Sabotage::keep_unreadable_blocks ? std::vector<BadBlock>() : engine_.bad_blocks();
+    }
     Result<void> give_up(const BadBlock& bad) noexcept override {
         auto done = engine_.give_up(bad);
         if (done && discarded_) discarded_(bad);
@@ -111,7 +115,10 @@ public:
         return stats;
     }
     EngineFigures figures() const noexcept override { return engine_.figures(); }
-    void health(EngineHealth& out) const noexcept override { engine_.health(out); }
+    void health(EngineHealth& out) const noexcept override {
+        engine_.health(out);
+        if (sabotage_ == Sabotage::hide_read_errors) out.damaged_files = 0;
+    }
     TableId table_of(const BadBlock& bad) const noexcept override { return engine_.table_of(bad); }
     /// Grows with every write and retirement. Not every engine counts the latter as applied.
     std::uint64_t changes() const { return engine_.applied() + retirements_; }

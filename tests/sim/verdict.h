@@ -27,6 +27,7 @@ struct Plan {
     bool machines = false;              ///< two nodes share each machine, and fail together
     bool groups = false;                ///< keys are in groups, which are listed, and values are touched
     bool feed = false;                  ///< clients follow change feeds and watch keys
+    bool read_errors = false;           ///< sectors and whole disks fail reads, for a while or for good
     bool ignores_invariants = false;    ///< a failed check does not end the run, so a planted bug reaches the checkers
     std::uint32_t days = 0;             ///< that long, each with a night, and cut short; 0: `length`
     std::vector<std::string> without;   ///< kinds of faults that are switched off

@@ -18,6 +18,7 @@ std::size_t take_words(std::span<const std::string> words, Plan& plan) {
     if (word == "--machines") return plan.cluster = plan.machines = true, 1;
     if (word == "--groups") return plan.cluster = plan.groups = true, 1;
     if (word == "--feed") return plan.cluster = plan.feed = true, 1;
+    if (word == "--read-errors") return plan.cluster = plan.read_errors = true, 1;
     if (words.size() < 2) return 0;
     const std::string& given = words[1];
     Recipe& recipe = plan.recipe;
@@ -56,6 +57,7 @@ std::string words_for(const Plan& plan) {
     if (plan.machines) words += " --machines";
     if (plan.groups) words += " --groups";
     if (plan.feed) words += " --feed";
+    if (plan.read_errors) words += " --read-errors";
     if (plan.days != 0) words += kit::text(" --days ", plan.days);
     words += kit::text(" --engine ", recipe.engine, " --resolver ", recipe.resolver, " --partitioner ",
                        recipe.partitioner, " --seconds ", plan.length.us / 1'000'000);
