@@ -33,16 +33,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class ApiStandIn:
-    """Listens on the last of the machines, and gives its address to all containers. Call close() afterwards."""
+    """Listens on the last of the machines, and gives its address to all containers. With `issuer`, its CA is an intermediate one. Call close()
+    afterwards."""
 
-    def __init__(self, machines, names=None):
+    def __init__(self, machines, names=None, issuer=None):
         self.machines, self.token = machines, "first-token"
         self.replicas, self.ready, self.version = 3, 3, 1
         self.scripted = {}  # A status and a body for a method and a path, which replace the usual answer.
         self.requests = []
+        self.server_names = []  # The name that each TLS handshake has asked for, or None.
         address = machines.addresses[-1]
-        self.authority = Authority(machines.workspace.file("api-%d" % id(self)))
+        self.authority = Authority(machines.workspace.file("api-%d" % id(self)), issuer=issuer)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.sni_callback = lambda _socket, name, _context: self.server_names.append(name)
         context.load_cert_chain(*reversed(self.authority.issue("api", "node", "serverAuth", names or "IP:" + address)))
         with inside(machines.network.namespaces[-1]):
             self.server = http.server.socketserver.ThreadingTCPServer((address, 0), Handler)

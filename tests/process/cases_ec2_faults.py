@@ -358,12 +358,20 @@ class Ec2NodeLifeCycle(Simulated):
         for secret in "hush", "PRIVATE KEY", files["node.pem"].splitlines()[1]:
             self.assertNotIn(secret, request["UserData"])
 
+    def test_the_files_are_encrypted_with_the_configured_key_or_else_with_that_of_the_account(self):
+        for config, key in (self.config, "alias/shop-nodes"), (self.configure("shared.conf", kms_key=""), "alias/aws/ssm"):
+            self.reset()
+            self.add(config=config)
+            name, = self.aws.secrets()
+            self.assertEqual([version["KeyId"] for version in self.aws.parameters[name]], [key])
+
     def test_wrong_settings_start_no_instance(self):
         self.workspace.file("private.asc", KEY + KEY.replace("PUBLIC", "PRIVATE"))
         self.workspace.file("large.yaml", random.Random(1).randbytes(4000).hex())
         for changes, expected in (({"repository": "https://ann:secret@example.com"}, "without credentials"), ({"seeds": ""}, "must set seeds"),
                                   ({"repository_key": "private.asc"}, "only the repository's public key"), ({"label": "sho*"}, "label in"),
-                                  ({"regoin": "eu-west-1"}, "unknown settings: regoin"), ({"node_settings": "large.yaml"}, "fit into a parameter")):
+                                  ({"regoin": "eu-west-1"}, "unknown settings: regoin"), ({"node_settings": "large.yaml"}, "fit into a parameter"),
+                                  ({"kms_key": "my key"}, "kms_key in")):
             with self.subTest(changes), self.assertRaisesRegex(Failure, expected):
                 self.add(config=self.configure("wrong.conf", **changes))
         self.assertRaisesRegex(Failure, "no subnet for rack 'rack9'", self.add, "rack9")

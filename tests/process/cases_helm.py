@@ -138,6 +138,12 @@ class Rendering(unittest.TestCase):
         spec = chart.render(autoscaling=AUTOSCALING, tls={"caConfigMap": "ca"})["StatefulSet"]["spec"]["template"]["spec"]
         self.assertEqual(spec["volumes"][-1]["projected"]["sources"][-1]["secret"]["name"], "ashlar-8-tls")
 
+    def test_the_nodes_do_not_start_without_their_certificates(self):
+        def volume(**tls):
+            return chart.render(tls=tls)["StatefulSet"]["spec"]["template"]["spec"]["volumes"][-1]
+        self.assertNotIn("optional", volume(secretName="nodes")["secret"])
+        self.assertNotIn("optional", volume(caConfigMap="ca")["projected"]["sources"][0]["configMap"])
+
     def test_changing_a_setting_restarts_the_pods_but_adding_a_replica_does_not(self):
         def template(**values):
             return chart.render(**values)["StatefulSet"]["spec"]["template"]

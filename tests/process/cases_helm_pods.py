@@ -294,6 +294,20 @@ class Tls(Pods):
         done = self.shrink(tls={"secretName": "nodes"})
         self.assertEqual((done.returncode, self.members()), (0, self.names[:3]), done.stdout)
 
+    def test_the_shrink_job_passes_before_a_first_sync_has_created_the_certificates_but_not_if_pods_exist(self):
+        for tls in {"secretName": "nodes"}, {"caConfigMap": "ca"}:
+            with self.subTest(tls):
+                self.install(tls=tls, replicas=4)
+                spec = chart.render(tls=tls)["Job"]["spec"]["template"]["spec"]
+                job = self.enter(4, "shrink-" + next(iter(tls)), spec)
+                waiting = job.begin("job-" + next(iter(tls)), *job.command)
+                waiting.wait_told("it is unknown whether the pods from ashlar-3 on hold data")
+                waiting.kill()
+                self.machines.publish([])
+                self.machines.record({})
+                done = job.run(*job.command)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
     def test_with_cert_manager_only_the_ca_of_the_cluster_is_trusted(self):
         self.install(tls={"caConfigMap": "ca"})
         root = Authority(self.workspace.file("root"))

@@ -22,8 +22,8 @@ class ApiClient(unittest.TestCase):
         self.machines.publish([])
         self.serve()
 
-    def serve(self, names=None):
-        self.api = ApiStandIn(self.machines, names)
+    def serve(self, names=None, issuer=None):
+        self.api = ApiStandIn(self.machines, names, issuer)
         self.addCleanup(self.api.close)
         self.api.give_account("ashlar-0")
         self.api.scripted[NODE] = 200, {"kind": "Node", "metadata": {"labels": {"topology.kubernetes.io/zone": "north"}}}
@@ -52,6 +52,21 @@ class ApiClient(unittest.TestCase):
         self.serve("DNS:elsewhere")
         self.assert_fails("certificate verify failed")
         self.assertEqual(self.api.requests, [])
+
+    def test_the_ca_may_be_an_intermediate_one_and_its_siblings_are_not_trusted(self):
+        root = Authority(self.machines.workspace.file("root"))
+        self.serve(issuer=root)
+        sibling = Authority(self.machines.workspace.file("sibling"), "sibling", root)
+        self.machines.give_account("ashlar-0", "ashlar-account", self.api.token, sibling.certificate)
+        self.assert_fails("certificate verify failed")
+        self.api.give_account("ashlar-0")
+        self.assertEqual((self.print_rack().stdout, self.api.server_names), (b"north\n", [None, None]))
+
+    def test_a_host_name_is_sent_in_the_handshake(self):
+        self.serve("DNS:api.shop.test")
+        self.machines.publish([(self.machines.addresses[-1], ["api.shop.test"])])
+        self.machines.everywhere["KUBERNETES_SERVICE_HOST"] = "api.shop.test"
+        self.assertEqual((self.print_rack().stdout, self.api.server_names), (b"north\n", ["api.shop.test"]))
 
     def test_a_bad_response_is_an_error(self):
         for answer, words in ((status(403, "nodes are forbidden"), "nodes are forbidden"), ((200, b"<html>"), "not the expected object"),

@@ -141,7 +141,10 @@ class Machines:
         os.mkdir(directory)
         for source in volume["projected"]["sources"] if "projected" in volume else [volume] if "secret" in volume else []:
             named = source.get("secret") or source["configMap"]
-            files = self.sources[named.get("secretName") or named["name"]]
+            source_name = named.get("secretName") or named["name"]
+            if named.get("optional") and source_name not in self.sources:
+                continue
+            files = self.sources[source_name]
             for item in named.get("items") or [{"key": name, "path": name} for name in os.listdir(files)]:
                 target = pathlib.Path(directory, item["path"])
                 target.parent.mkdir(exist_ok=True)

@@ -147,12 +147,12 @@ class SimulatedAws:
             self.set_state(one, "terminated")
         return {"TerminatingInstances": [{"InstanceId": one["id"], "CurrentState": {"Name": "shutting-down"}} for one in found]}
 
-    def put_parameter(self, Name, Value, Type, Overwrite=False, Tags=(), Tier="Standard"):
+    def put_parameter(self, Name, Value, Type, Overwrite=False, Tags=(), Tier="Standard", KeyId="alias/aws/ssm"):
         assert "{{" not in Value and len(Value) <= (4096 if Tier == "Standard" else 8192) and not (Overwrite and Tags)
         versions = self.parameters.setdefault(Name, [])
         if versions and not Overwrite:
             raise refusal("ParameterAlreadyExists")
-        versions.append({"Value": Value, "Type": Type, "Tags": Tags, "Version": len(versions) + 1, "at": self.clock.now})
+        versions.append({"Value": Value, "Type": Type, "Tags": Tags, "KeyId": KeyId, "Version": len(versions) + 1, "at": self.clock.now})
         return {"Version": len(versions)}
 
     def get_parameter_history(self, Name):

@@ -23,9 +23,16 @@ using boost::system::error_code;
 /// The API server stores no object that is larger than about 1.5 MiB.
 constexpr std::uint64_t response_limit_bytes = 4 << 20;
 
-bool expect_host(SSL* ssl, const std::string& host) {
+/// Applies the rules of a connection to a node (client/tls_handshake.cc), which cannot be used here because it always
+/// presents a certificate. The trusted CA may be an intermediate one. A host name is sent in the handshake, because
+/// some providers route by it.
+bool expect_host(SSL* ssl, std::string host) {
+    X509_VERIFY_PARAM_set_flags(SSL_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
+    SSL_set_min_proto_version(ssl, TLS1_2_VERSION);
     if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) == 1) return true;
-    return SSL_set1_host(ssl, host.c_str()) == 1;
+    // The second call is the macro SSL_set_tlsext_host_name without its C-style cast.
+    return SSL_set1_host(ssl, host.c_str()) == 1 &&
+           SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data()) == 1;
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 Parameter Store has no compare-and-set, and its reads can be stale, but it numbers the writes to a parameter. Each write therefore names the
 version that its writer had read, and counts only if it directly follows that version. Readers skip all other writes.
 """
+from __future__ import annotations
+
 import dataclasses
 import json
 import random

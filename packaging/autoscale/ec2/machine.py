@@ -3,6 +3,8 @@
 A run may be killed at any point, or race with another run. Each launch is therefore recorded before its instance is requested, and is forgotten
 only when that instance is known to have ended or never to have existed. The next run continues from the record.
 """
+from __future__ import annotations
+
 import dataclasses
 import hashlib
 import json

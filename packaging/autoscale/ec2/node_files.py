@@ -48,11 +48,12 @@ def store(settings: Settings, aws: Aws, node: str, launch: Launch, instance: Ins
             entry = tarfile.TarInfo(name)
             entry.size, entry.mode = len(content), 0o600
             archive.addfile(entry, io.BytesIO(content))
+    key = {"KeyId": settings.kms_key} if settings.kms_key else {}
     try:
         # The nodes' IAM policy lets only the instance that the tag names read the parameter.
         aws.call("ssm", "put-parameter", {"Name": parameter_name(settings, launch.token), "Type": "SecureString", "Tier": "Intelligent-Tiering",
                                           "Value": base64.b64encode(packed.getvalue()).decode(),
-                                          "Tags": [{"Key": "ashlar:instance", "Value": instance.arn}]})
+                                          "Tags": [{"Key": "ashlar:instance", "Value": instance.arn}], **key})
     except CallFailed as failure:
         if failure.code != "ParameterAlreadyExists":
             raise

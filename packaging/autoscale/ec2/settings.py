@@ -1,4 +1,6 @@
 """Reads and validates the settings file of ec2-node."""
+from __future__ import annotations
+
 import configparser
 import dataclasses
 import pathlib
@@ -7,7 +9,7 @@ import re
 from . import Failure
 
 REQUIRED = ("cluster", "seeds", "ca_directory", "region", "launch_template", "repository", "repository_key")
-DEFAULTS = {"label": "", "packages": "ashlar-server ashlar", "node_settings": "", "setup_timeout_s": "600"}
+DEFAULTS = {"label": "", "packages": "ashlar-server ashlar", "node_settings": "", "kms_key": "", "setup_timeout_s": "600"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -22,6 +24,7 @@ class Settings:
     repository_key: pathlib.Path
     packages: str
     node_settings: pathlib.Path | None
+    kms_key: str  # Empty for the key that the whole account shares.
     setup_timeout_s: int
     subnets: dict[str, str]  # By RACK or DATACENTRE/RACK.
 
@@ -74,6 +77,7 @@ def read_settings(path: str) -> Settings:
         repository_key=directory / values["repository_key"],
         packages=value("packages", r"\w[\w.+:~=-]*( +\w[\w.+:~=-]*)*", "a list such as ashlar-server=1.2 ashlar=1.2"),
         node_settings=directory / values["node_settings"] if values["node_settings"] else None,
+        kms_key=value("kms_key", r"[\w:/-]{0,256}", "a key's ID, ARN or alias, such as alias/shop-nodes"),
         setup_timeout_s=int(value("setup_timeout_s", r"[1-9]\d{0,3}", "a number of seconds from 1 to 9999")),
         subnets={rack: checked(f"the subnet of {rack} in {path}", subnet, r"subnet-[0-9a-f]+", "an ID such as subnet-0a1b2c3d")
                  for rack, subnet in parser["subnets"].items()})

@@ -148,6 +148,7 @@ rollout:
   # Keep it well below the grace period of the machines, or Karpenter ignores the disruption budget. The default is six hours.
   safeStopWaitSeconds: 21600
   # How long a new pod must stay ready before the next one is stopped, so that a version that crashes reaches only one pod.
+  # Kubernetes before 1.34 may ignore this value.
   stableSeconds: 30
 
 disruptionBudget:

@@ -98,18 +98,22 @@ annotations: {{- toYaml . | nindent 2 }}
 - {name: record, configMap: {name: {{ include "ashlar.name" . }}, optional: true}}
 {{- end -}}
 
-{{/* The certificates. The argument is a list of the root context and the number of pods whose certificates are needed. */}}
+{{/*
+The certificates. The argument is a list of the root context, whether the pod may start without them, and the number of pods whose certificates
+are needed.
+*/}}
 {{- define "ashlar.tlsVolume" -}}
 {{- $root := first . -}}
+{{- $optional := ternary ", optional: true" "" (index . 1) -}}
 {{- if $root.Values.tls.secretName }}
 - name: tls
-  secret: {secretName: {{ quote $root.Values.tls.secretName }}, defaultMode: 0440}
+  secret: {secretName: {{ quote $root.Values.tls.secretName }}, defaultMode: 0440{{ $optional }}}
 {{- else if $root.Values.tls.caConfigMap }}
 - name: tls
   projected:
     defaultMode: 0440
     sources:
-      - configMap: {name: {{ quote $root.Values.tls.caConfigMap }}, items: [{key: ca.crt, path: ca.crt}]}
+      - configMap: {name: {{ quote $root.Values.tls.caConfigMap }}, items: [{key: ca.crt, path: ca.crt}]{{ $optional }}}
       {{- range until (int (last .)) }}
       {{- $pod := printf "%s-%d" (include "ashlar.name" $root) . }}
       # The secret is optional, because all pods mount all secrets, and a missing one must keep only its own pod from starting.

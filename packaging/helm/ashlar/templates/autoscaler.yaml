@@ -82,5 +82,5 @@ spec:
             {{- include "ashlar.tlsMount" . | nindent 12 }}
       volumes:
         {{- include "ashlar.accountVolume" . | nindent 8 }}
-        {{- include "ashlar.tlsVolume" (list . 1) | nindent 8 }}
+        {{- include "ashlar.tlsVolume" (list . false 1) | nindent 8 }}
 {{- end }}

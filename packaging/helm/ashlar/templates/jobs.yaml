@@ -88,6 +88,7 @@ spec:
             {{- include "ashlar.tlsMount" . | nindent 12 }}
       volumes:
         {{- include "ashlar.recordVolume" . | nindent 8 }}
-        {{- include "ashlar.tlsVolume" (list . 1) | nindent 8 }}
+        {{- /* Argo CD runs the hooks of an upgrade before the first sync too, which may be what creates the certificates. */}}
+        {{- include "ashlar.tlsVolume" (list . true 1) | nindent 8 }}
 {{- end }}
 {{- end }}

@@ -122,7 +122,7 @@ spec:
         - {name: chart, emptyDir: {medium: Memory, sizeLimit: 4Mi}}
         {{- include "ashlar.recordVolume" . | nindent 8 }}
         {{- include "ashlar.accountVolume" . | nindent 8 }}
-        {{- include "ashlar.tlsVolume" (list . (include "ashlar.mostPods" .)) | nindent 8 }}
+        {{- include "ashlar.tlsVolume" (list . false (include "ashlar.mostPods" .)) | nindent 8 }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata: {name: data}
