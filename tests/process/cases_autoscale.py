@@ -14,6 +14,8 @@ from harness import (BUILD, PATIENCE_S, ROOT, Workspace, clean_environment, comm
                      wait_until)
 
 SCRIPT = os.path.join(ROOT, "packaging", "autoscale", "local-node")
+# A command that discards a backup's files, and does not finish before the file $RESUME exists.
+HELD_UPLOAD = 'touch "$BEGAN"; cat >/dev/null; until [ -e "$RESUME" ]; do sleep 0.2; done'
 
 
 def metrics_have(daemon, *lines):
@@ -238,6 +240,23 @@ class AutoscaleOfFourNodes(ScalingCluster):
         wait_until("one has left", lambda: "n4 has left the cluster\nn4 can now be stopped\n" in said(), 3 * PATIENCE_S)
         self.assertEqual(self.members(), ["n1", "n2", "n3"])
         self.assertFalse(os.path.exists(returned))
+
+    def test_a_node_that_has_left_is_kept_until_the_backup_that_reads_it_has_ended(self):
+        began, resume = self.workspace.file("began"), self.workspace.file("resume")
+        backup = subprocess.Popen([command_of(BUILD), "--admin", self.admin, "backup", "create", "--transfers", "1", "--to-command",
+                                   HELD_UPLOAD], env={**self.environment, "BEGAN": began, "RESUME": resume})
+        self.addCleanup(backup.wait, PATIENCE_S)
+        self.addCleanup(self.workspace.file, "resume", "go")
+        wait_until("the backup to begin", lambda: os.path.exists(began))
+        # The autoscaler begins at the node that will leave, and must not keep that node for its own connection.
+        self.admin = "127.0.0.1:%d,%s" % (self.cluster.daemons[3].admin_port, self.admin)
+        said = self.run_autoscale("--max-nodes", "9", "--scale-up-after", "5s", "--scale-down-after", "5s", "--machine-time", "0s", "--every", "1")
+        self.admin = self.admin.partition(",")[2]
+        wait_until("the reason in the status", lambda: "keeps the machine of n4" in self.ashlar("status"), 3 * PATIENCE_S)
+        self.assertEqual((self.members(), "n4 can now be stopped" in said()), (["n1", "n2", "n3"], False))
+        self.workspace.file("resume", "go")
+        self.assertEqual(backup.wait(PATIENCE_S), 0)
+        wait_until("the release", lambda: "n4 can now be stopped" in said())
 
 
 class AutoscaleInTwoDatacentres(ScalingCluster):

@@ -12,6 +12,7 @@ import unittest
 
 import chart
 from api_stand_in import CLAIMS, STATEFULSET, ApiStandIn, status
+from cases_autoscale import HELD_UPLOAD
 from cases_helm import API, AUTOSCALING, BACKUP
 from cases_tokens import ApiConnection
 from certificates import Authority, read
@@ -174,12 +175,36 @@ class Waiting(Pods):
 
 
 class Autoscaler(Pods):
+    def autoscaler_spec(self):
+        return chart.render(autoscaling={**AUTOSCALING, "targetLoad": 100, "scaleUpAfter": "3s", "scaleDownAfter": "5s", "extraArgs": [
+            "--machine-time=1s", "--every", 1]})["AutoscalerDeployment"]["spec"]["template"]["spec"]
+
+    def test_a_pod_that_has_left_neither_restarts_nor_is_deleted_while_a_backup_reads_it(self):
+        self.install(replicas=4)
+        daemons = self.start()
+        began, resume = self.workspace.file("began"), self.workspace.file("resume")
+        self.addCleanup(self.workspace.file, "resume", "go")
+        backup = self.enter(0).begin("backup", "env", "BEGAN=" + began, "RESUME=" + resume, "ashlar", "backup", "create", "--transfers", "1",
+                                     "--admin", "ashlar.shop.svc", "--to-command", HELD_UPLOAD)
+        wait_until("the backup to begin", lambda: os.path.exists(began))
+        autoscaler = self.enter(4, "autoscaler", self.autoscaler_spec()).launch()
+        autoscaler.wait_told("keeping ashlar-3")
+        daemons[3].wait_told("still connected to its admin port")
+        self.assertEqual((self.members(), self.api.replicas), (self.names[:3], 4))
+        # The pod is still ready, so its node must still pass requests on.
+        self.ok(3, "ashlar", "put", "key", "value")
+        self.assertEqual(self.ok(3, "ashlar", "get", "key"), "value")
+        self.workspace.file("resume", "go")
+        self.assertEqual(backup.process.wait(PATIENCE_S), 0, backup.log())
+        self.assertIn("4 nodes", backup.log())
+        self.restart(3, daemons[3], "this node has left the cluster")
+        wait_until("three pods", lambda: self.api.replicas == 3)
+
     def test_the_autoscaler_removes_a_pod_and_its_claim_even_if_it_is_killed_between_the_two(self):
         self.install(replicas=4)
         daemons = self.start()
         self.ok(0, "ashlar", "put", "key", "value")
-        spec = chart.render(autoscaling={**AUTOSCALING, "targetLoad": 100, "scaleUpAfter": "3s", "scaleDownAfter": "5s", "extraArgs": [
-            "--machine-time=1s", "--every", 1]})["AutoscalerDeployment"]["spec"]["template"]["spec"]
+        spec = self.autoscaler_spec()
         self.api.scripted["PATCH", STATEFULSET + "/scale"] = status(500)
         autoscaler = self.enter(4, "autoscaler", spec).launch()
         autoscaler.wait_told("decommissioning ashlar-3")

@@ -108,7 +108,16 @@ void Autoscale::find_leaving(const Seen& seen, std::int64_t now) {
     if (!seen.moves) std::erase_if(leaving_, [&](const std::string& name) { return is_in_use(seen, name); });
 }
 
-/// Releases the machines of removed nodes once rebalancing has finished and they hold no hints.
+/// Whether the machine of a node that has left is kept for a program that is connected to it, such as a backup. It is
+/// not kept if it uses up a part of --max-nodes that the data centre needs in order to grow.
+bool Autoscale::is_kept(const Seen& seen, const thrift::CapacityAdvice& advice, const std::string& name) const {
+    const auto is_here = [&](const auto& node) { return node.name == name && is_in(node, advice.datacentre); };
+    if (!seen.attended.contains(name) || std::ranges::none_of(seen.nodes, is_here)) return false;
+    const Lack lack = lack_of(seen, advice);
+    return !is_short(advice) || lack.machines >= lack.nodes;
+}
+
+/// Releases the machines of removed nodes once rebalancing has finished, they hold no hints and nothing uses them.
 void Autoscale::release_removed(const Seen& seen, std::int64_t now, std::vector<Step>& out) {
     find_leaving(seen, now);
     for (auto at = leaving_.begin(); at != leaving_.end();) {
@@ -116,7 +125,8 @@ void Autoscale::release_removed(const Seen& seen, std::int64_t now, std::vector<
         const bool is_needed = std::ranges::any_of(seen.nodes, [&](const auto& node) {
             return node.name == *at && (node.hints_kept != 0 || node.epoch > seen.epoch);
         });
-        if (seen.moves || is_needed) {
+        const auto keeps = [&](const thrift::CapacityAdvice& advice) { return is_kept(seen, advice, *at); };
+        if (seen.moves || is_needed || std::ranges::any_of(seen.advice, keeps)) {
             ++at;
             continue;
         }
@@ -353,6 +363,10 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
             parts.push_back(
                 "will not replace " + kit::joined(dead) +
                 ", because several nodes being down may indicate a network partition: restart or force-remove them");
+        for (const std::string& name : leaving_)
+            if (is_kept(seen, advice, name))
+                parts.push_back("keeps the machine of " + name +
+                                ", which has left, while a backup or another program is connected to its admin port");
         if (const auto refusal = refusals_.find(advice.datacentre); refusal != refusals_.end())
             parts.push_back("had a plan rejected: " + refusal->second);
         for (const std::string& part : parts) {

@@ -97,6 +97,7 @@ private:
                                           std::vector<Step>& out);
     void find_leaving(const Seen& seen, std::int64_t now);
     void note_silent(const Seen& seen, std::int64_t now);
+    bool is_kept(const Seen& seen, const thrift::CapacityAdvice& advice, const std::string& name) const;
     void release_removed(const Seen& seen, std::int64_t now, std::vector<Step>& out);
     bool cancel_removal(const Seen& seen, std::vector<Step>& out);
     bool order(const Seen& seen, const thrift::CapacityAdvice& advice, const Lack& lack, std::size_t waiting,

@@ -17,8 +17,8 @@ std::int64_t now() {
         .count();
 }
 
-/// The timeout for sending the autoscaler's note (its problems and state) to a node. It must not delay the next poll.
-constexpr std::int64_t note_ms = 2000;
+/// The timeout of a call to one particular node. It must not delay the next poll.
+constexpr std::int64_t brief_ms = 2000;
 /// An unchanged note is sent again after this time, for nodes that have restarted.
 constexpr std::int64_t noted_for_s = 60;
 
@@ -27,17 +27,39 @@ std::int64_t time_of_day() {
         .count();
 }
 
+Route brief_route(const Session& session, const Endpoint& endpoint) {
+    Route out = session.admin_route;
+    out.endpoints = {endpoint};
+    out.timeout_ms = brief_ms;
+    return out;
+}
+
 /// Sends the request to every node in --admin, because each keeps its own note. Nodes that do not answer or are too old
 /// to support notes are skipped.
 std::vector<thrift::ChangeRingResponse> ask_each(const Session& session, const thrift::ChangeRingRequest& request) {
     std::vector<thrift::ChangeRingResponse> out;
     for (const Endpoint& endpoint : each_node(session.admin_route.endpoints)) {
-        Route route = session.admin_route;
-        route.endpoints = {endpoint};
-        route.timeout_ms = note_ms;
-        auto answer = Connection<thrift::AshlarAdminClient>(route).ask(
-            Repeat::never, &thrift::AshlarAdminClient::change_ring, request);
+        auto answer = Connection<thrift::AshlarAdminClient>(brief_route(session, endpoint))
+                          .ask(Repeat::never, &thrift::AshlarAdminClient::change_ring, request);
         if (answer) out.push_back(std::move(*answer));
+    }
+    return out;
+}
+
+/// Returns the value of Seen::attended. A node that does not respond at its admin address is of no use to a backup.
+std::set<std::string> find_attended(const Session& session, const std::vector<thrift::NodeStanding>& nodes) {
+    thrift::StatusRequest request;
+    request.__set_counters(true);
+    std::set<std::string> out;
+    for (const thrift::NodeStanding& node : nodes) {
+        if (!is_former_member(node)) continue;
+        const auto address = parse_endpoints(node.admin_address, 0);
+        if (!address || address->size() != 1) continue;
+        Connection<thrift::AshlarAdminClient> link(brief_route(session, address->front()));
+        link.take_waiting();
+        const auto status = link.ask(Repeat::never, &thrift::AshlarAdminClient::status, request);
+        if (status && status->node == node.node && is_attended(*status))
+            out.insert(node.machine.empty() ? node.name : node.machine);
     }
     return out;
 }
@@ -61,7 +83,7 @@ Result<Seen> see(Session& session, const thrift::CapacityRules& rules) {
     auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
     if (!status) return status.failure();
     return Seen{ring->advice, status->nodes, !ring->plan.empty() || ring->partitions_moving != 0,
-                std::min(ring->epoch, status->epoch)};
+                std::min(ring->epoch, status->epoch), status->removed};
 }
 
 Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, Return give_back)
@@ -76,7 +98,8 @@ Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, R
 Result<Seen> Operator::poll() {
     for (std::size_t asked = 1;; ++asked) {
         auto seen = see(session_, wanted_.rules);
-        if (!seen || (reaches_majority(seen->nodes) && !next_.is_outdated(*seen))) return seen;
+        if (!seen || (reaches_majority(seen->nodes) && !seen->is_from_former_member && !next_.is_outdated(*seen)))
+            return seen;
         if (asked >= each_node(session_.admin_route.endpoints).size()) return seen;
         session_.admin.move_on();
     }
@@ -97,6 +120,7 @@ std::optional<Seen> Operator::look() {
         return std::nullopt;
     }
     if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
+    if (!seen->moves) seen->attended = find_attended(session_, seen->nodes);
     machines_ = WholeMachines(*seen);
     const std::vector<Step> steps = next_.next(machines_.seen(), now());
     if (wanted_.dry_run) {

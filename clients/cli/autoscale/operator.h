@@ -44,7 +44,8 @@ public:
     std::optional<Seen> look();
 
 private:
-    /// Fetches the cluster's state, and passes over nodes that are cut off or behind as long as there are others.
+    /// Fetches the cluster's state, and passes over nodes that are cut off, behind or have left, as long as there are
+    /// others. Its own connection would keep the machine of a node that has left.
     Result<Seen> poll();
     void log_line(const std::string& sentence);
     /// Loads the state that an earlier autoscaler has stored on the nodes.

@@ -2,10 +2,24 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstdlib>
 
 #include "kit/given_name.h"
 
 namespace ashlar::cli::autoscale {
+
+bool is_attended(const thrift::StatusResponse& status) {
+    const auto open = std::ranges::find(status.counters, "front_admin_open", &thrift::Fact::name);
+    return open != status.counters.end() && std::atoi(open->text.c_str()) > 1;
+}
+
+bool is_former_member(const thrift::NodeStanding& node) {
+    return !node.member && node.state != "down" && node.epoch != 0;
+}
+
+bool is_short(const thrift::CapacityAdvice& advice) {
+    return (advice.state == "short" || advice.state == "blocked") && advice.wanted > advice.have;
+}
 
 bool is_in(const thrift::NodeStanding& node, const std::string& datacentre) {
     return datacentre.empty() || node.datacentre == datacentre;

@@ -14,9 +14,20 @@ struct Seen {
     std::vector<thrift::CapacityAdvice> advice;
     std::vector<thrift::NodeStanding> nodes;  ///< All known nodes, whether or not they are members.
     bool moves = false;
-    std::int64_t epoch = 0;  ///< The ring epoch of the responding node.
+    std::int64_t epoch = 0;              ///< The ring epoch of the responding node.
+    bool is_from_former_member = false;  ///< The responding node has left the cluster.
+    /// The names of the nodes, or of their machines, that have left but are still attended (see is_attended).
+    std::set<std::string> attended = {};
 };
 
+/// Whether a program other than the one that has asked for this status is connected to the node's admin port. A backup
+/// stays connected to every node that was a member when it began, and fails if one of them stops or restarts. The
+/// status must include the counters.
+bool is_attended(const thrift::StatusResponse& status);
+/// Whether the node is up, and has been a member but no longer is.
+bool is_former_member(const thrift::NodeStanding& node);
+/// Whether the advice is to add nodes now.
+bool is_short(const thrift::CapacityAdvice& advice);
 /// Whether the node is in the data centre. An empty `datacentre` matches every node.
 bool is_in(const thrift::NodeStanding& node, const std::string& datacentre);
 /// Whether the node is up and waiting to join for the first time.

@@ -41,6 +41,11 @@ Result<thrift::StatusResponse> PodNodes::status(const std::string& pod) const {
     Connection<Admin> node(route(pod));
     node.take_waiting();
     auto out = node.ask(Repeat::never, &Admin::status);
+    if (out && has_left(*out)) {
+        thrift::StatusRequest request;
+        request.__set_counters(true);
+        out = node.ask(Repeat::never, &Admin::status, request);
+    }
     // A host name can briefly resolve to an address that another pod has taken over.
     if (out && !pod.empty() && out->name != pod)
         return failed("the node at the address of " + pod + " is " + out->name);

@@ -25,6 +25,7 @@ public:
 
     /// Returns the route to a pod's node. In this class, an empty name means the node in the caller's own container.
     Route route(const std::string& pod) const;
+    /// The status of a node that has left includes its counters, which autoscale::is_attended needs.
     Result<thrift::StatusResponse> status(const std::string& pod) const;
     /// Returns the status of the caller's own node, which is asked locally first and then by its host name.
     Result<thrift::StatusResponse> own_status(const std::string& pod) const;

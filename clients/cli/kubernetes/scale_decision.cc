@@ -143,7 +143,7 @@ ScaleStep ScaleDecision::while_moving(const thrift::CapacityAdvice& advice, cons
 std::optional<ScaleStep> ScaleDecision::grow(const ScaleFacts& facts, const thrift::CapacityAdvice& advice) const {
     const Nodes& nodes = facts.seen->nodes;
     const int count = facts.set.replicas;
-    const bool is_short = (advice.state == "short" || advice.state == "blocked") && advice.wanted > advice.have;
+    const bool is_short = autoscale::is_short(advice);
     // A pod between the members whose node has left adds no capacity.
     const int wanted = is_short ? advice.wanted + pods_needed(release_, nodes) - count_members(nodes, advice) : 0;
     int target = std::max(std::min(wanted, most_), least_);
@@ -216,6 +216,12 @@ ScaleStep ScaleDecision::next(const ScaleFacts& facts, std::int64_t now) {
     }
     if (!vacated_.empty()) return delete_claims();
     if (facts.seen->moves) return while_moving(*advice, facts.seen->nodes);
+    // Growth comes first, because a pod whose node has left takes the place of a new one.
+    const bool must_grow = advice->have < least_ || (autoscale::is_short(*advice) && advice->have < most_);
+    for (const auto& [ordinal, pod] : facts.spare)
+        if (!must_grow && pod.status && has_left(*pod.status) && autoscale::is_attended(*pod.status))
+            return trouble(hold("keeping " + release_.pod(ordinal) +
+                                ", which has left, while a backup or another program is connected to its admin port"));
     if (auto step = release_pods(facts, now)) return *step;
     for (const auto& [ordinal, pod] : facts.spare) {
         const std::string name = release_.pod(ordinal);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "autoscale/seen.h"
 #include "kit/joined.h"
 
 namespace ashlar::cli::kubernetes {
@@ -18,6 +19,8 @@ StartStep only_say(std::string sentence) {
 StartStep handle_removal(const PodSettings& settings, const StartFacts& facts) {
     const std::string left = "this node has left the cluster";
     if (!has_delivered_hints(facts.status)) return only_say(left + ", and is delivering its hints");
+    if (facts.is_admitted && autoscale::is_attended(facts.status))
+        return only_say(left + ", but a backup or another program is still connected to its admin port");
     if (facts.is_admitted) return {StartKind::restart, left + ", so the pod must no longer be ready"};
     if (!settings.joins) return only_say(left + ". To add it again, delete the pod with its claim");
     if (facts.was_admitted) return only_say(left + ". Lower replicas, or delete the pod so that it joins again");

@@ -421,5 +421,22 @@ TEST(Autoscale, ReleasesOnlyItsOwnMachinesThatHaveWaitedForHalfAnHourWithoutBein
     for (const Step& step : autoscale.next(east.seen, 7200)) EXPECT_EQ(std::ranges::count(step.nodes, "east-4"), 0);
 }
 
+TEST(Autoscale, AMachineThatABackupReadsIsKeptUnlessItPreventsGrowth) {
+    const auto is_released = [](std::int32_t wanted) {
+        East east(4);
+        east.seen.nodes[3].member = false;
+        east.seen.nodes[3].epoch = east.seen.epoch = 2;
+        east.seen.attended = {"east-4"};
+        east.set_advice(wanted > 3 ? "short" : "steady", 3, wanted);
+        Autoscale autoscale({.most = 5, .adds = true});
+        const bool out = std::ranges::count(autoscale.next(east.seen, 0), Kind::remove, &Step::kind) == 1;
+        EXPECT_EQ(autoscale.troubles(east.seen, 0).empty(), out);
+        return out;
+    };
+    EXPECT_FALSE(is_released(3));
+    EXPECT_FALSE(is_released(4));
+    EXPECT_TRUE(is_released(5));
+}
+
 }  // namespace
 }  // namespace ashlar::cli::autoscale

@@ -87,6 +87,21 @@ TEST_F(PodScaling, APodBetweenTheMembersThatHasLeftIsNotCounted) {
     EXPECT_EQ(count_after(), 6);
 }
 
+TEST_F(PodScaling, APodThatABackupReadsIsKeptUnlessTheClusterMustGrow) {
+    begin_to_shrink();
+    finish_moving();
+    thrift::Fact& connections = facts.spare[5].status->counters.emplace_back();
+    connections.name = "front_admin_open";
+    connections.text = "1";
+    EXPECT_EQ(count_after(), 3);
+    connections.text = "2";
+    EXPECT_EQ(count_after(), 6);
+    EXPECT_TRUE(next().is_trouble);
+    advice().state = "short";
+    advice().wanted = 4;
+    EXPECT_EQ(count_after(), 3);
+}
+
 TEST_F(PodScaling, WithZonesEachRoundIsScheduledBeforeTheNext) {
     begin(6, "short", 12);
     advice().__set_step(3);
