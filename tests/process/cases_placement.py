@@ -12,9 +12,11 @@ import subprocess
 import tempfile
 import unittest
 
+from cases_read_errors import FAILING_DISK
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
 from harness import BUILD, PATIENCE_S, ROOT, SANITIZER, Cli, Workspace, plugin_directory, wait_until
+from lsm_files import sstables
 
 KEYS = [b"shop%d:cart/%d" % (number, number) for number in range(20)] + [b"archive:2020"]
 
@@ -98,6 +100,7 @@ class PartitionerChanges(WithPlugins):
         super().setUp()
         self.node = self.tenant_node().start()
         self.fill(self.node)
+        self.record = os.path.join(self.node.data, "placement")
 
     def serves(self, **environment):
         self.has_keys(self.node.start(**environment))
@@ -130,15 +133,64 @@ class PartitionerChanges(WithPlugins):
         self.serves(ASHLAR_PARTITIONER_TENANT_SEPARATOR=":", ASHLAR_PARTITIONER_TENANT_SPREAD_ARCHIVE="false")
         self.serves(ASHLAR_PARTITIONER_TENANT_NOTE="a; b", ASHLAR_PARTITIONER_TENANT_PARTITIONS="64")
         self.serves(ASHLAR_PLUGINS_DIRECTORY=with_tenant("1.0.1"))
+        os.remove(self.record)
+        self.serves()
+        self.assertNotIn("would not find", self.node.log())
 
-    def test_data_without_a_record_is_accepted_and_protected_from_then_on(self):
+    def test_another_hash_under_the_same_version_is_refused(self):
+        self.node.terminate()
+        self.refused(self.node, "the partitioner tenant would not find 21 of 21", ASHLAR_PLUGINS_DIRECTORY=with_tenant(salt=1))
+        self.serves()
+
+    def test_data_without_a_record_is_protected_by_its_tokens_and_gets_a_record(self):
         """Earlier releases wrote no record, and a damaged one counts as missing."""
         self.node.terminate()
-        record = os.path.join(self.node.data, "placement")
-        for lose in os.remove, lambda path: os.truncate(path, 40):
-            lose(record)
+        for size in None, 0, 40:
+            os.remove(self.record) if size is None else os.truncate(self.record, size)
+            self.refused(self.node, "would not find 21 of 21", ASHLAR_PARTITIONER_TENANT_SEPARATOR="/")
             self.serves()
+            self.assertEqual("the file placement cannot be read" in self.node.log(), size is not None)
             self.refused(self.node, "separator was ':'", ASHLAR_PARTITIONER_TENANT_SEPARATOR="/")
+
+    def test_keys_under_two_settings_cause_a_warning_and_neither_setting_is_recorded(self):
+        self.ok(self.node, "put", "cup", "has the same token with both separators")
+        self.node.terminate()
+        os.remove(self.record)
+        self.node.start(ASHLAR_PARTITIONER_TENANT_SEPARATOR="/")
+        self.assertIn("would not find 21 of 22", self.node.log())
+        self.ok(self.node, "put", "shop:cart/late", "stored under the other setting")
+        self.node.terminate()
+        self.serves()
+        self.assertIn("would not find 1 of 23", self.node.log())
+        self.assertFalse(os.path.exists(self.record))
+
+    def bad_sector_in(self, path):
+        """Returns the environment in which the first sector of the file cannot be read."""
+        library = self.workspace.file("failing.so")
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, self.workspace.file("failing.c", FAILING_DISK)], check=True)
+        self.enterContext(open(path, "rb"))  # No other file may reuse the inode.
+        return {"LD_PRELOAD": library, "FAULT_FILE": self.workspace.file("fault", "%d 0" % os.stat(path).st_ino)}
+
+    def test_a_record_with_a_bad_sector_is_rewritten(self):
+        self.node.terminate()
+        disk = self.bad_sector_in(self.record)
+        self.serves(**disk)
+        self.assertIn("the file placement cannot be read", self.node.log())
+        self.refused(self.node, "separator was ':'", ASHLAR_PARTITIONER_TENANT_SEPARATOR="/", **disk)
+
+    def test_a_bad_sector_in_the_sample_does_not_prevent_the_start(self):
+        self.node.terminate()
+        self.node.start(ASHLAR_STORAGE_ENGINE_LSM_MEMTABLE_BYTES="64KiB")
+        for key in KEYS:
+            self.ok(self.node, "put", key.decode(), os.urandom(4000).hex())
+        wait_until("an SSTable", lambda: sstables(self.node))
+        self.node.terminate()
+        disk = self.bad_sector_in(max((os.path.join(self.node.data, "engine", name) for name in sstables(self.node)), key=os.path.getsize))
+        for _ in "the small sample", "the full sample":
+            self.node.start(**disk)
+            wait_until("the read error", lambda: "cannot be read" in Cli(self.node)("status").stdout.decode())
+            self.node.terminate()
+            os.remove(self.record)
 
     def test_the_node_survives_when_its_plugins_are_overwritten_in_place(self):
         self.node.terminate()

@@ -7,7 +7,6 @@
 #include "host/startup/advertised.h"
 #include "host/startup/data_check.h"
 #include "host/startup/placement_check.h"
-#include "host/startup/placement_record.h"
 #include "host/startup/unused_node.h"
 #include "kit/text.h"
 #include "kit/token_function.h"
@@ -117,13 +116,10 @@ Result<void> NodeHost::open_engine() {
     if (auto there = check_engine(ledger_, plugins_.engine_keeps(), *directory_.engine); !there) return there;
     if (auto made = plugins_.make_engine(*directory_.engine, ledger_.state().agreed); !made) return made;
     const ledger::State& state = ledger_.state();
-    if (auto placed = check_stored_tokens(setup_, *directory_.own, state, plugins_.partitioner(), plugins_.engine());
+    if (auto placed =
+            confirm_placement(setup_, *directory_.own, state, plugins_.partitioner(), plugins_.engine(), log_);
         !placed)
         return placed;
-    // A node must start on a full disk, and tries again at its next start.
-    if (const auto recorded = record_placement(*directory_.own, state.node, setup_); !recorded)
-        log_.write(LogLevel::warn,
-                   "cannot record the settings of the partitioner and the replicator: " + recorded.error().detail);
     // Until here a signal ends the process, because an engine may take hours to convert its files and must survive a
     // crash meanwhile. The rest of the start is short, and interrupting it would make the last stop count as unclean.
     loop_.catch_stop_signals();

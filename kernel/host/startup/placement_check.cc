@@ -1,7 +1,6 @@
 #include "host/startup/placement_check.h"
 
 #include <algorithm>
-#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -12,10 +11,9 @@
 #include "host/plugins/plugin_module.h"
 #include "host/startup/placement_probes.h"
 #include "host/startup/placement_record.h"
-#include "kit/equal_claims.h"
+#include "host/startup/placement_sample.h"
 #include "kit/joined.h"
 #include "kit/text.h"
-#include "ring/key_groups.h"
 
 namespace ashlar::host {
 namespace {
@@ -91,71 +89,81 @@ bool is_in_use(const RecordedPlugin& plugin, const ledger::State& state) {
            (is_it(state.agreed.replicator) || std::ranges::any_of(state.agreed.move.former, is_its_ring));
 }
 
-/// Calls `check` for each plugin in use that differs from the record, and returns the first failure.
-template <class Check>
-Result<void> check_changes(const Setup& setup, Disk& files, const ledger::State& state, Check check) {
-    if (state.agreed.epoch().value == 0) return {};
-    const auto record = read_placement(files, state.node);
-    if (!record) return record.error();
-    for (const RecordedPlugin& recorded : *record) {
-        // node::prepare() reports a plugin that is missing.
-        const auto plugin = setup.registry.find(recorded.kind, recorded.name);
-        if (!plugin || !is_in_use(recorded, state)) continue;
-        const PluginChange change = change_of(setup, recorded, **plugin);
-        if (change.described.empty()) continue;
-        if (Result<void> harmless = check(change); !harmless) return harmless;
-    }
-    return {};
+/// Fails if the change is known to move keys, without reading any of them.
+Result<void> check_change(const Setup& setup, const PluginChange& change, const ledger::Agreed& agreed) {
+    if (major_version(change.recorded.version) != major_version(change.plugin.version))
+        return misplaces(change, "has another major version, which means that it places keys differently");
+    if (change.values.empty()) return {};
+    if (change.plugin.kind == PluginKind::partitioner)
+        return compare_instances<Partitioner>(setup, change, [&](const auto& before, const auto& now) {
+            return place_alike(before, now, change.values);
+        });
+    return compare_instances<Replicator>(
+        setup, change, [&](const auto& before, const auto& now) { return place_alike(before, now, agreed); });
 }
 
-/// Reads a bounded number of entries from each of several token ranges. An unreadable range is skipped.
-bool sample_has_its_tokens(const Snapshot& snapshot, const std::vector<port::Table>& tables,
-                           const Partitioner& partitioner) {
-    constexpr std::size_t ranges = 64, entries_per_range = 4096, bytes_per_range = 4 << 20;
-    std::map<TableId, ring::Separator> separators;
-    for (const port::Table& table : tables) separators[table.id] = ring::separator_of(table.group_by);
-    for (std::size_t i = 0; i < ranges; ++i) {
-        ScanRange range;
-        range.tokens.first = kit::first_token(i, ranges);
-        if (i + 1 < ranges) range.tokens.last = kit::first_token(i + 1, ranges) - 1;
-        const auto cursor = snapshot.scan(range);
-        for (std::size_t entries = 0, bytes = 0; cursor && entries < entries_per_range && bytes < bytes_per_range;
-             ++entries) {
-            if (const auto more = (*cursor)->next(); !more || !*more) break;
-            const EntryKey at = (*cursor)->key();
-            const auto table = separators.find(at.table);
-            if (table != separators.end() && ring::token_of(partitioner, at.key, table->second) != at.token)
-                return false;
-            bytes += (*cursor)->entry().size();
-        }
-    }
-    return true;
+/// Compares each recorded plugin that is in use with the loaded one. node::prepare() reports a plugin that is missing.
+std::vector<PluginChange> changes_of(const Setup& setup, const std::vector<RecordedPlugin>& record,
+                                     const ledger::State& state) {
+    std::vector<PluginChange> changes;
+    if (state.agreed.epoch().value == 0) return changes;
+    for (const RecordedPlugin& recorded : record)
+        if (const auto plugin = setup.registry.find(recorded.kind, recorded.name); plugin && is_in_use(recorded, state))
+            changes.push_back(change_of(setup, recorded, **plugin));
+    return changes;
+}
+
+std::string describe_misplaced(const TokenSample& sample, View partitioner) {
+    return kit::text("the partitioner ", partitioner, " would not find ", sample.misplaced, " of ", sample.keys,
+                     " sampled keys, because they were stored with another build of it or with other settings");
 }
 
 }  // namespace
 
 Result<void> check_placement(const Setup& setup, Disk& files, const ledger::State& state) {
-    return check_changes(setup, files, state, [&](const PluginChange& change) -> Result<void> {
-        if (major_version(change.recorded.version) != major_version(change.plugin.version))
-            return misplaces(change, "has another major version, which means that it places keys differently");
-        if (change.values.empty()) return {};
-        if (change.plugin.kind == PluginKind::partitioner)
-            return compare_instances<Partitioner>(setup, change, [&](const auto& before, const auto& now) {
-                return place_alike(before, now, change.values);
-            });
-        return compare_instances<Replicator>(
-            setup, change, [&](const auto& before, const auto& now) { return place_alike(before, now, state.agreed); });
-    });
+    const auto record = read_placement(files, state.node);
+    if (!record) return {};  // confirm_placement() warns about it.
+    for (const PluginChange& change : changes_of(setup, *record, state))
+        if (auto harmless = check_change(setup, change, state.agreed); !harmless) return harmless;
+    return {};
 }
 
-Result<void> check_stored_tokens(const Setup& setup, Disk& files, const ledger::State& state,
-                                 const Partitioner& partitioner, StorageEngine& engine) {
-    return check_changes(setup, files, state, [&](const PluginChange& change) -> Result<void> {
-        if (change.plugin.kind != PluginKind::partitioner ||
-            sample_has_its_tokens(*engine.snapshot(), state.agreed.tables, partitioner))
-            return {};
-        return misplaces(change);
-    });
+Result<void> confirm_placement(const Setup& setup, Disk& files, const ledger::State& state,
+                               const Partitioner& partitioner, StorageEngine& engine, Log& log) {
+    std::vector<RecordedPlugin> record;
+    if (auto stored = read_placement(files, state.node))
+        record = std::move(*stored);
+    else
+        log.write(LogLevel::warn, "the file placement cannot be read and counts as missing: " + stored.error().detail);
+    const std::vector<PluginChange> changes = changes_of(setup, record, state);
+    const auto change =
+        std::ranges::find(changes, PluginKind::partitioner, [](const PluginChange& one) { return one.plugin.kind; });
+    const bool is_recorded = change != changes.end(), has_changed = is_recorded && !change->described.empty();
+
+    const auto take = [&](const SampleLimits& limits) {
+        return sample_tokens(engine, state.agreed.tables, partitioner, limits);
+    };
+    const bool needs_full_sample = !is_recorded || has_changed;
+    TokenSample sample = take(needs_full_sample ? full_sample : small_sample);
+    if (!needs_full_sample && sample.is_all_misplaced()) sample = take(full_sample);
+
+    if (has_changed && sample.misplaced > 0) return misplaces(*change);
+    if (sample.is_all_misplaced())
+        return fail(Code::unsupported,
+                    describe_misplaced(sample, state.partitioner) +
+                        ". Restore the plugin and the settings with which the data was written. To place the keys "
+                        "differently, restore a backup into a new cluster");
+    // Earlier releases accepted any change, so a node may hold keys from before and after one.
+    if (sample.misplaced > 0)
+        log.write(LogLevel::warn,
+                  describe_misplaced(sample, state.partitioner) + ". If either has just changed, undo the change");
+    // A first record of the wrong settings would make the next start refuse the right ones.
+    if (!is_recorded && (sample.misplaced > 0 || (sample.keys == 0 && sample.has_gaps))) return {};
+    // A node must start on a full disk, and tries again at its next start.
+    if (const auto recorded = record_placement(files, state.node, setup); !recorded)
+        log.write(LogLevel::warn,
+                  "cannot record the settings of the partitioner and the replicator: " + recorded.error().detail);
+    return {};
 }
 
 }  // namespace ashlar::host

@@ -1,8 +1,8 @@
 // Keeps a node from starting with a partitioner or replicator that would look for keys in other places (decision 170).
 //
 // Plugins do not declare which of their settings decide placement. If a setting differs from the record of the last
-// run, the plugin is therefore created with both sets of settings, and the results are compared. A node without a
-// record passes every check. Call the functions on the main thread.
+// run, the plugin is therefore created with both sets of settings, and the results are compared. The stored keys
+// reveal the changes that the record cannot show. Call the functions on the main thread.
 #pragma once
 
 #include "ashlar/partitioner.h"
@@ -16,9 +16,10 @@ namespace ashlar::host {
 /// change its results. `files` is the data directory.
 Result<void> check_placement(const Setup& setup, Disk& files, const ledger::State& state);
 
-/// If the partitioner's version or settings have changed, verifies that it gives a sample of the stored keys their
-/// stored tokens. This finds changes that affect only the application's own keys.
-Result<void> check_stored_tokens(const Setup& setup, Disk& files, const ledger::State& state,
-                                 const Partitioner& partitioner, StorageEngine& engine);
+/// Compares a sample of the stored keys with their stored tokens, and then brings the record up to date. Fails with
+/// unsupported if no key has its token, or if the partitioner differs from the record and any key lacks its token.
+/// Whatever cannot be read or written does not make it fail.
+Result<void> confirm_placement(const Setup& setup, Disk& files, const ledger::State& state,
+                               const Partitioner& partitioner, StorageEngine& engine, Log& log);
 
 }  // namespace ashlar::host

@@ -37,13 +37,14 @@ Bytes encode_placement(NodeId node, const Setup& setup) {
     return bytes;
 }
 
-std::vector<RecordedPlugin> decode_placement(View bytes, NodeId node) {
-    if (bytes.size() < sizeof(std::uint64_t)) return {};
+Result<std::vector<RecordedPlugin>> decode_placement(View bytes, NodeId node) {
+    if (bytes.size() < sizeof(std::uint64_t)) return fail(Code::corrupt, "it is truncated");
     const View body = bytes.substr(0, bytes.size() - sizeof(std::uint64_t));
-    if (kit::load<std::uint64_t>(body.data() + body.size()) != kit::checksum(body)) return {};
+    if (kit::load<std::uint64_t>(body.data() + body.size()) != kit::checksum(body))
+        return fail(Code::corrupt, "its checksum is wrong");
     kit::Reader in(body);
-    if (in.u64() != placement_magic || in.u32() != placement_format || in.u64() != node.value) return {};
     std::vector<RecordedPlugin> plugins;
+    if (in.u64() != placement_magic || in.u32() != placement_format || in.u64() != node.value) return plugins;
     while (in.ok() && !in.done()) {
         plugins.push_back({PluginKind{in.u32()}, std::string(in.blob()), std::string(in.blob())});
         for (std::uint64_t left = in.count(2); left > 0; --left) {
@@ -51,7 +52,8 @@ std::vector<RecordedPlugin> decode_placement(View bytes, NodeId node) {
             plugins.back().settings[name] = in.blob();
         }
     }
-    return in.done() ? plugins : std::vector<RecordedPlugin>();
+    if (!in.done()) return fail(Code::corrupt, "it is malformed");
+    return plugins;
 }
 
 }  // namespace
@@ -59,9 +61,8 @@ std::vector<RecordedPlugin> decode_placement(View bytes, NodeId node) {
 Result<std::vector<RecordedPlugin>> read_placement(Disk& files, NodeId node) {
     const auto bytes = base::read_whole_file(files, placement_name, placement_bytes_max);
     if (bytes) return decode_placement(*bytes, node);
-    if (bytes.error().code == Code::not_found || bytes.error().code == Code::corrupt)
-        return std::vector<RecordedPlugin>();
-    return fail(bytes.error().code, kit::text(placement_name, ": ", bytes.error().detail));
+    if (bytes.error().code == Code::not_found) return std::vector<RecordedPlugin>();
+    return bytes.error();
 }
 
 Result<void> record_placement(Disk& files, NodeId node, const Setup& setup) {

@@ -21,7 +21,8 @@ struct RecordedPlugin {
     std::map<std::string, std::string> settings{};  ///< The values in effect, as written, including the defaults.
 };
 
-/// Returns nothing if the file is missing, damaged, of a later format, or was written by another node than `node`.
+/// Returns nothing if the file is missing, of a later format, or was written by another node than `node`. Fails if it
+/// is damaged or unreadable.
 Result<std::vector<RecordedPlugin>> read_placement(Disk& files, NodeId node);
 
 /// Durably records the configured partitioner and every loaded replicator, unless the file is already up to date. All
