@@ -290,6 +290,21 @@ class Failback(TwoSites):
         self.assertEqual([ok(self.source, "get", key, "-t", "t").strip() for key in "ns"], ["3", '["b"]'])
 
 
+class Outlasted(Cable):
+    """Calls `act` just before the first read that follows a write of the value "rescued"."""
+    has_written = has_acted = False
+
+    def copy(self, sender, sink):
+        def receive(size):
+            piece = sender.recv(size)
+            if self.has_written and b"multi_get" in piece and not self.has_acted:
+                self.has_acted = True
+                self.act()
+            self.has_written = self.has_written or b"rescued" in piece
+            return piece
+        super().copy(types.SimpleNamespace(recv=receive), sink)
+
+
 class LostData(TwoSites):
     @contextlib.contextmanager
     def source_going_back(self, name="copy"):
@@ -350,6 +365,21 @@ class LostData(TwoSites):
         merged = [["a", "b"], ["a", "b", "c", "z"], ["a", "b", "z"], {"counters": {"n": 51}}, {"counters": {"m": 7, "n": 1}, "sets": {"s": ["c"]}}]
         self.mirror("t")
         self.assertEqual((values(self.source), values(self.target)), (merged, merged))
+
+    def test_copying_back_reports_a_key_that_was_removed_at_the_same_time(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        self.run_all(self.source, "t", "put k old")
+        with self.source_going_back():
+            self.run_all(self.source, "t", "put k rescued")
+            self.mirror("t")
+        self.mirror("t", code=6)
+        context = json.loads(ok(self.source, "get", "k", "-t", "t", "--json"))["context"]
+        cable = Outlasted(self, self.east)
+        cable.act = lambda: self.run_all(self.source, "t", "remove k --context " + context)
+        self.assertIn("may have removed key k", self.mirror("t", "--copy-back", "-e", cable.endpoint, code=6))
+        self.assertEqual(self.values(self.source, "t"), {"k": "rescued"})
+        self.mirror("t")
 
     def test_copying_back_does_not_replace_a_concurrent_write(self):
         self.start()

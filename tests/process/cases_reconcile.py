@@ -10,7 +10,7 @@ import threading
 import time
 import types
 
-from cases_disaster_recovery import REPORTS, TwoSites, commands_under, kinds_in, stop_id
+from cases_disaster_recovery import REPORTS, Outlasted, TwoSites, commands_under, kinds_in, stop_id
 from cases_feed import fill
 from cases_mirror import into, is_following
 from client import *  # noqa: F403
@@ -223,31 +223,26 @@ class BusyTable(Plans):
                               self.apply(option, "changed", "-e", Overtaken(self, self.east).endpoint, code=6))
                 self.assertEqual(exported(self.source, table), {})
 
-    def test_a_removal_that_read_the_key_before_the_plan_wrote_it_still_takes_effect(self):
+    def apply_beside_a_removal(self, *also):
+        """Applies a plan while a removal that has read the key earlier, and then the commands `also`, take effect."""
         self.start()
         self.run_all(self.source, "default", "put k bad", "put other bad")
         self.run_all(self.target, "default", "put k rescued", "put other good")
         self.plan("default")
-        source = self.source
-        context = json.loads(ok(source, "get", "k", "--json"))["context"]
+        context = json.loads(ok(self.source, "get", "k", "--json"))["context"]
+        cable = Outlasted(self, self.east)
+        cable.act = lambda: self.run_all(self.source, "default", "remove k --context " + context, *also)
+        said = self.apply("--take", "changed", "-e", cable.endpoint, code=6)
+        self.assertEqual(re.findall(r"contested\t(\w+)", said), ["k"])
+        self.assertIn("may have removed key k", said)
+        self.assertIn("2 written, 0 removed, 0 needed no change, 0 skipped", said)
+        self.assertEqual(self.values(self.source, "default"), {"k": "rescued", "other": "good"})
 
-        class Outlasted(Cable):
-            """Completes the removal just before the request that follows the plan's write."""
-            has_written = has_removed = False
+    def test_a_removal_that_read_the_key_before_the_plan_wrote_it_is_reported(self):
+        self.apply_beside_a_removal()
 
-            def copy(self, sender, sink):
-                def receive(size):
-                    piece = sender.recv(size)
-                    if self.has_written and b"multi_get" in piece and not self.has_removed:
-                        self.has_removed = True
-                        ok(source, "remove", "k", "--context", context)
-                    self.has_written = self.has_written or b"rescued" in piece
-                    return piece
-                super().copy(types.SimpleNamespace(recv=receive), sink)
-        said = self.apply("--take", "changed", "-e", Outlasted(self, self.east).endpoint, code=6)
-        self.assertIn("skipped\tk\tchanged", said)
-        self.assertIn("1 written, 0 removed, 0 needed no change, 1 skipped", said)
-        self.assertEqual(self.values(self.source, "default"), {"other": "good"})
+    def test_a_value_that_is_put_again_after_a_removal_is_kept(self):
+        self.apply_beside_a_removal("remove k", "put k rescued --blind")
 
     def test_a_full_table_gets_its_removals_and_smaller_values_first(self):
         self.start()

@@ -171,7 +171,7 @@ Result<Done> apply_plan(const ReconcileApply& wanted, const mirror::PlanEnd& pla
         });
         if (auto done = read ? flush() : read.failure(); !done) return done;
     }
-    return repair.yield_to_removals(link, host.now());
+    return repair.find_contested(link, host.now());
 }
 
 Exit run(const ReconcileApply& wanted, Session& session) {
@@ -195,6 +195,11 @@ Exit run(const ReconcileApply& wanted, Session& session) {
     };
     mirror::Repair repair{wanted.takes, wanted.merges, print_skipped};
     const auto done = apply_plan(wanted, *plan, repair, host, session);
+    for (const std::string& key : repair.contested) {
+        auto document = json_document();
+        add_bytes(document, "contested_key", key);
+        session.json ? session.document(document) : session.out.line("contested\t" + session.shown(key));
+    }
     if (!done && repair.written + repair.removed != 0)
         session.out.complain("the plan was applied only in part: run the same command again to resume");
     if (!done) return interrupted() != 0 ? interrupted_exit() : session.fail(done.failure());
@@ -214,7 +219,7 @@ Exit run(const ReconcileApply& wanted, Session& session) {
     }
     for (std::size_t i = 0; i < skip_texts.size(); ++i)
         if (reasons.test(i)) session.out.complain(skip_texts[i]);
-    return repair.skipped == 0 ? Exit::ok : Exit::conflict;
+    return repair.skipped == 0 && repair.contested.empty() ? Exit::ok : Exit::conflict;
 }
 
 void kinds_option(Verb& verb, const char* name, mirror::Kinds& kinds, const std::string& about) {

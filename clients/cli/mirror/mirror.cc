@@ -351,7 +351,7 @@ private:
                     for (const DifferingKey& key : batch) steps.push_back(step_for(key));
                     return repair.apply(link_, std::move(steps), needs_room);
                 });
-        if (auto done = findings ? repair.yield_to_removals(link_, link_.host.now()) : Done{}; !done) return done;
+        if (auto done = findings ? repair.find_contested(link_, link_.host.now()) : Done{}; !done) return done;
         const auto copied = static_cast<std::size_t>(repair.written + repair.removed);
         link_.host.remark("copied " + counted(copied, "key") + " back to the source");
         has_merged_ = before.offers_merge;
@@ -367,7 +367,8 @@ private:
                 findings->text() + ". To undo such changes, leave the mirror off and run `" + job_.plan_command + "`");
         end_stop(recoveries);
         link_.host.remark("the target was not changed, and the mirror can be started again");
-        return lock_.save();
+        if (auto saved = lock_.save(); !saved || repair.contested.empty()) return saved;
+        return needs_operator("check the " + counted(repair.contested.size(), "key") + " that may have been removed");
     }
 
     /// Writes changes to the target. `shows_removals` means that a key which was really removed at the source must have

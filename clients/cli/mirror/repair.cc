@@ -5,6 +5,7 @@
 
 #include "mirror/crdts.h"
 #include "mirror/writer.h"
+#include "output/byte_text.h"
 
 namespace ashlar::cli::mirror {
 namespace {
@@ -76,7 +77,7 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
     if (writes.empty()) return Done{};
     if (auto saved = link.host.save(replaced); !saved) return saved;
     if (auto sent = write_persistently(link, nullptr, open); !sent) return sent;
-    std::vector<Entry> stored;
+    std::vector<std::string> stored;
     for (const Write& write : writes) {
         // The retry of a conditional write is refused if its first attempt was applied. Of several siblings, only the
         // first is written conditionally.
@@ -90,11 +91,11 @@ Result<Done> repair_batch(Link& link, std::span<const Step> steps, Repair& repai
         }
         ++(write.values.empty() ? repair.removed : repair.written);
         // A CRDT has tombstones of its own.
-        if (!write.values.empty() && crdt_kind(write.values.front()).empty()) stored.push_back(write);
+        if (!write.values.empty() && crdt_kind(write.values.front()).empty()) stored.push_back(write.key);
     }
     if (link.source.kind == client::TableKind::keeps_siblings && !stored.empty())
         repair.recent.emplace_back(link.host.now(), std::move(stored));
-    if (auto done = repair.yield_to_removals(link, link.host.now() - removal_duration); !done) return done;
+    if (auto done = repair.find_contested(link, link.host.now() - removal_duration); !done) return done;
     // Grow the batches quickly until the table is overloaded, and from then on slowly and with pauses.
     const bool was_overloaded = std::ranges::any_of(writes, &Write::was_overloaded);
     const std::size_t size = repair.batch_keys;
@@ -125,23 +126,19 @@ Result<Done> Repair::apply(Link& link, std::vector<Step> steps, bool needs_room)
     return Done{};
 }
 
-Result<Done> Repair::yield_to_removals(Link& link, Time until) {
+Result<Done> Repair::find_contested(Link& link, Time until) {
     for (; !recent.empty() && recent.front().first <= until; recent.pop_front()) {
-        const auto& [time, stored] = recent.front();
+        const auto& [time, keys] = recent.front();
         if (const std::int64_t left_us = microseconds_between(link.host.now(), time + removal_duration); left_us > 0)
             link.host.pause(left_us / 1000);
-        std::vector<std::string> keys;
-        for (const Entry& entry : stored) keys.push_back(entry.key);
         const auto found = link.read(Side::source, keys);
         if (!found) return found.failure();
-        for (std::size_t i = 0; i < stored.size(); ++i) {
-            Write removal((*found)[i]);
+        for (std::size_t i = 0; i < keys.size(); ++i) {
             // The write has replaced every tombstone that was read before it.
-            if (removal.values.empty() || removal.removed_us == 0) continue;
-            --written;
-            skip(*this, removal.key, Skip::changed);
-            if (!is_mirrored(stored[i].values, std::exchange(removal.values, {}))) continue;
-            if (auto sent = write_persistently(link, nullptr, {&removal}); !sent) return sent;
+            if ((*found)[i].values.empty() || (*found)[i].removed_us == 0) continue;
+            contested.push_back(keys[i]);
+            link.host.remark("an application may have removed key " + escape(keys[i]) +
+                             " while it was being repaired, but it now has a value: remove it again if necessary");
         }
     }
     return Done{};

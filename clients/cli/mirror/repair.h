@@ -39,9 +39,9 @@ inline constexpr std::array skip_names{"changed", "expired", "unmergeable"};
 struct Repair {
     /// Applies the steps of the chosen kinds that either need room or do not. Apply all of the latter first.
     Result<Done> apply(Link& link, std::vector<Step> steps, bool needs_room);
-    /// In a table with siblings, a plain value survives a simultaneous removal. This finds such removals beside the
-    /// writes that were made until `until`, and completes them. Call it with the present time after the last apply().
-    Result<Done> yield_to_removals(Link& link, Time until);
+    /// In a table with siblings, a plain value survives a simultaneous removal. This reports, but never removes, the
+    /// keys written by `until` that have gained a tombstone. Call it with the present time after the last apply().
+    Result<Done> find_contested(Link& link, Time until);
 
     Kinds takes = {};   ///< These keys get the target's state.
     Kinds merges = {};  ///< Of these, the sets and maps get the elements that only the target has.
@@ -52,7 +52,8 @@ struct Repair {
     std::int64_t skipped = 0;
     std::size_t batch_keys = 8;  ///< Rises with each batch, and is halved if the table is overloaded.
     bool is_yielding = false;    ///< The table has been overloaded, so there is a pause before each batch.
-    std::deque<std::pair<Time, std::vector<Entry>>> recent = {};  ///< The writes that yield_to_removals() must check.
+    std::deque<std::pair<Time, std::vector<std::string>>> recent = {};  ///< The keys that find_contested() must check.
+    std::vector<std::string> contested = {};                            ///< The keys that it has reported.
 };
 
 }  // namespace ashlar::cli::mirror
