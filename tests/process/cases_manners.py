@@ -206,16 +206,15 @@ class CommandNames(WithCrdtTable):
                                "node remove n4": "cluster plan --leave", "node list": "ashlar status", "truncate t": "table drop",
                                "table truncate t": "table drop", "keys": "scan --keys-only", "keys *": "scan --keys-only", "expire k 60": "--ttl",
                                "get k --consistency one": "did you mean --level?", "get k --host db1": "did you mean --endpoints?",
-                               "backup create --to s3://bucket/shop": "--to-command", "backup list --from gs://bucket": "--list-command",
-                               "backup create --to store:shop": "--to-command", "backup list --from store:shop/a": "./store:shop/a"}.items():
+                               "backup create --to s3://bucket/shop": "--to-command", "backup list --from gs://bucket": "--list-command"}.items():
             with self.subTest(typed):
                 self.assert_usage_error(*typed.split(), saying=[instead])
 
     def test_a_local_backup_directory_may_have_a_colon_in_its_name(self):
-        os.mkdir(self.workspace.file("old:shop"))
-        for place in "./store:shop", "old:shop":
+        for place in "store:shop", "./old:shop", "2027-01-04T22:00:00+00:00", "shop-2027-01-04T22:00:00+00:00":
             with self.subTest(place), contextlib.chdir(self.workspace.file("")):
-                self.ok("backup", "create", "--to", place)
+                done = self.cli("backup", "create", "--to", place)
+                self.assertEqual((done.returncode, b"--to-command" in done.stderr), (0, place == "store:shop"), done.stderr)
                 self.assertTrue(os.listdir(place))
 
     def test_a_consistency_level_may_be_written_in_any_case(self):

@@ -1,18 +1,34 @@
 #include "backup/place_options.h"
 
-#include <filesystem>
+#include <cctype>
+
+#include "output/byte_text.h"
 
 namespace ashlar::cli::backup {
 namespace {
 
-/// Whether the name has the form REMOTE:PATH of rclone, rsync and scp, and no local directory begins like that.
-bool is_remote(const std::string& name) {
-    const std::string first = name.substr(0, name.find('/'));
-    std::error_code unknown;
-    return first.find(':') != std::string::npos && !std::filesystem::is_directory(first, unknown);
+std::string store_advice(const char* named) {
+    return std::string("To keep backups in an object store, use ") + named +
+           " with a program such as rclone or aws: see ashlar backup --help";
+}
+
+/// Whether the name has the form REMOTE:PATH of rclone, rsync and scp. A colon between digits belongs to a time.
+bool looks_remote(std::string_view name) {
+    const std::string_view first = name.substr(0, name.find('/'));
+    const auto is_digit = [&](std::size_t at) {
+        return at < first.size() && std::isdigit(static_cast<unsigned char>(first[at])) != 0;
+    };
+    const std::size_t colon = first.find(':');
+    return colon != std::string_view::npos && colon > 0 && !(is_digit(colon - 1) && is_digit(colon + 1));
 }
 
 }  // namespace
+
+std::optional<std::string> remote_warning(const std::string& directory) {
+    if (!looks_remote(directory)) return std::nullopt;
+    return "warning: " + escape(directory) + " looks like a remote location, but is used as a local directory. " +
+           store_advice("--to-command") + ". To avoid this warning, write ./" + escape(directory);
+}
 
 Verb& verb(Verb& ashlar, const std::string& name, const std::string& about) {
     Verb& all = ashlar.verb("backup", "Back up and restore tables");
@@ -25,13 +41,8 @@ void needs_place(Verb& verb, const BackupPlace& place, const std::string& needed
         const bool commands = !(place.write + place.read + place.list + place.remove).empty();
         if (!place.directory.empty() && commands)
             return misused("specify either a backup directory or storage commands, not both");
-        const std::string store_advice = std::string(", not a directory. To keep backups in an object store, use ") +
-                                         named + " with a program such as rclone or aws: see ashlar backup --help";
         if (place.directory.find("://") != std::string::npos)
-            return misused(place.directory + " is a URL" + store_advice);
-        if (is_remote(place.directory))
-            return misused(place.directory + " looks like a remote location" + store_advice +
-                           ". For a directory with this name, write ./" + place.directory);
+            return misused(place.directory + " is a URL, not a directory. " + store_advice(named));
         if (place.directory.empty() && needed.empty())
             return misused(std::string("specify where the backups are stored: a directory, or ") + named);
         return std::nullopt;

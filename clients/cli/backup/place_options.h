@@ -11,6 +11,8 @@ inline constexpr const char* about_commands =
     "Each command handles one file, whose name is in ASHLAR_BACKUP_FILE:\n"
     "  --to-command 'rclone rcat \"store:backup/$ASHLAR_BACKUP_FILE\"'\n";
 
+/// Returns a warning if the name of a backup directory may have been meant as a remote location.
+std::optional<std::string> remote_warning(const std::string& directory);
 /// Adds a subcommand to `ashlar backup`.
 Verb& verb(Verb& ashlar, const std::string& name, const std::string& about);
 /// Makes the command require either a directory or storage commands, but not both. `needed` is the storage command that

@@ -415,6 +415,7 @@ void Creation::report() const {
 }
 
 Exit run(const BackupCreate& wanted, Session& session) {
+    if (const auto warning = backup::remote_warning(wanted.place.directory)) session.out.complain(*warning);
     return Creation(wanted, session).go();
 }
 
