@@ -15,6 +15,13 @@ function another(value, wanted) {
     "'text' for strings, 'json' for anything that JSON.stringify accepts, or { encode, decode }")
 }
 
+/** A replacer for JSON.stringify, which would write a Map or a Set as {}. @param {string} _name @param {unknown} value */
+function rejectCollections(_name, value) {
+  if (value instanceof Map) throw new Rejected('JSON would store a Map as {}: convert it with Object.fromEntries(map)')
+  if (value instanceof Set) throw new Rejected('JSON would store a Set as {}: convert it with [...set]')
+  return value
+}
+
 /** @type {{ [name: string]: Values<any> }} */
 const KNOWN = {
   bytes: {
@@ -34,7 +41,7 @@ const KNOWN = {
   json: {
     encode(value) {
       if (typeof value?.then === 'function' && typeof value.toJSON !== 'function') throw new Rejected('the value is a promise: await it first')
-      const text = JSON.stringify(value)
+      const text = JSON.stringify(value, rejectCollections)
       if (text === undefined) throw another(value, 'JSON')
       return Buffer.from(text)
     },

@@ -257,6 +257,14 @@ test('a consistency level may be written in any case', async () => {
   await assert.rejects(table.get('a', { consistency: 'ONE' }), { reason: 'quorum_required' })
 })
 
+test('a Map or a Set in a JSON value is rejected unless it has toJSON', async () => {
+  const { table } = await open('serial')
+  await assert.rejects(table.put('k', new Map([[1, 2]])), /Object.fromEntries/)
+  await assert.rejects(table.put('k', { tags: [new Set('a')] }), /a Set as/)
+  await table.put('k', Object.assign(new Set('a'), { toJSON: () => ['a'] }))
+  assert.deepEqual((await table.get('k')).value, ['a'])
+})
+
 test('a third item in a pair, a callback for a lock and a promise as a value are rejected', async () => {
   const { table } = await open('serial')
   await assert.rejects(table.putMany([['k', 'v', 60]]), /pass a TTL as/)
