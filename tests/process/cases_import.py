@@ -293,6 +293,11 @@ class Files(OneNode):
     def test_lines_can_end_with_a_carriage_return_although_a_cell_contains_a_line_feed(self):
         self.assertEqual(self.stored("mac.csv", 'key,value\ra,"two\nlines"\rb,2\r')[1], {"a": "two\nlines", "b": "2"})
 
+    def test_the_first_line_end_outside_quotes_decides_whether_a_carriage_return_ends_a_line(self):
+        for i, text in enumerate(("key,value\ra,1\rb,2\r\n", "key,value\ra,1\nb,2\n", 'key,value,"x\ny"\ra,1,\rb,2,\r')):
+            with self.subTest(text):
+                self.assertEqual(self.stored("mixed%d.csv" % i, text, "--strict")[1], {"a": "1", "b": "2"})
+
     def test_a_backslash_before_a_quote_in_an_unquoted_field_is_stored(self):
         document = json.dumps({"a": 'say "hi"'})
         self.assertEqual(self.stored("documents.tsv", "key\tvalue\n1\t%s\n" % document)[1], {"1": document})

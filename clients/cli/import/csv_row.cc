@@ -50,6 +50,7 @@ void CsvRow::consume_content(std::string_view text) {
         } else {
             const std::string_view plain = text.substr(0, text.find(delimiter_));
             has_unquoted_quote_ = has_unquoted_quote_ || plain.find('"') != std::string_view::npos;
+            has_unquoted_return_ = has_unquoted_return_ || plain.find('\r') != std::string_view::npos;
             fields_.back() += plain;
             text.remove_prefix(plain.size());
             at_ = At::plain;

@@ -28,6 +28,7 @@ public:
     /// Whether an unquoted field contains this character, and it was no part of an escape.
     bool has_unquoted_quote() const { return has_unquoted_quote_; }
     bool has_unquoted_backslash() const { return has_unquoted_backslash_; }
+    bool has_unquoted_return() const { return has_unquoted_return_; }
     /// The number of fields up to the last one that is not empty.
     std::size_t filled_fields() const;
     const std::vector<std::string>& fields() const& { return fields_; }
@@ -40,7 +41,7 @@ private:
     char delimiter_;
     bool blanks_between_;
     Escapes escapes_;
-    bool has_unquoted_quote_ = false, has_unquoted_backslash_ = false;
+    bool has_unquoted_quote_ = false, has_unquoted_backslash_ = false, has_unquoted_return_ = false;
     At at_ = At::begin;
     std::vector<std::string> fields_{1};
 };

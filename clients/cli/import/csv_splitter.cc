@@ -130,7 +130,9 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     const auto too_long = [this] {
         return Refusal{"row over " + std::to_string(lines_.line_bytes_max()) + " bytes", ""};
     };
-    const bool is_whole = span.row.is_complete() && span.bytes <= lines_.peek_bytes_max();
+    // A lone field is refused anyway. If it contains a quote, the delimiter before a quoted field may be missing.
+    const bool hides_quote = columns_ > 1 && span.row.fields().size() == 1 && span.row.has_unquoted_quote();
+    const bool is_whole = span.row.is_complete() && span.bytes <= lines_.peek_bytes_max() && !hides_quote;
     if (!is_whole || may_have_swallowed_rows(span)) {
         lines_.next(line);
         doubtful_end_ = lines_.offset() + (is_whole ? span.bytes - span.first_line_bytes : rest_of_broken_row());
@@ -140,6 +142,8 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     }
     lines_.take(span.bytes);
     out.refusal = span.bytes > lines_.line_bytes_max() ? too_long() : span.refusal;
+    if (columns_ == 0 && span.row.has_unquoted_return())
+        out.refusal = {"it contains a carriage return, so the file seems to have mixed line ends", ""};
     if (out.refusal) return out;
     const bool is_blank = columns_ > 1 && span.row.fields().size() == 1 &&
                           span.row.fields()[0].find_first_not_of(" \t") == std::string::npos;

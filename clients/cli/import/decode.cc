@@ -69,17 +69,18 @@ bool zeros_at(std::string_view head, std::size_t place) {
     return zeros[place] * 4 > head.size() && zeros[1 - place] == 0;
 }
 
-/// Old Macintosh files end their lines with a carriage return alone, but can have line feeds within quoted cells.
-bool has_only_returns(std::string_view head) {
-    const auto first = head.find_first_of("\r\n");
-    if (first == std::string_view::npos || first + 1 == head.size() || head[first] != '\r' || head[first + 1] == '\n')
-        return false;
+/// Old Macintosh files end their lines with a carriage return alone. The first line end outside quotes decides, or the
+/// very first one if a quote is never closed.
+bool has_bare_returns(std::string_view head) {
+    auto end = head.find_first_of("\r\n");
     bool is_quoted = false;
-    for (const char c : head) {
-        if (c == '"') is_quoted = !is_quoted;
-        if (c == '\n' && !is_quoted) return false;
+    for (std::size_t at = 0; at < head.size(); ++at) {
+        if (head[at] == '"') is_quoted = !is_quoted;
+        if (is_quoted || (head[at] != '\r' && head[at] != '\n')) continue;
+        end = at;
+        break;
     }
-    return true;
+    return end != std::string_view::npos && end + 1 < head.size() && head[end] == '\r' && head[end + 1] != '\n';
 }
 
 ByteSource with_line_feeds(ByteSource source) {
@@ -208,7 +209,7 @@ Decoded decoded(ByteSource source, const std::string& encoding) {
         char mark[utf8_mark.size()];
         source(mark, sizeof mark);
     }
-    out.source = has_only_returns(head) ? with_line_feeds(std::move(source)) : std::move(source);
+    out.source = has_bare_returns(head) ? with_line_feeds(std::move(source)) : std::move(source);
     return out;
 }
 

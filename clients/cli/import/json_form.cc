@@ -252,6 +252,19 @@ Found record_of_item(const json::object& item, const std::string& key_field, con
     return record_of_object(converted.get_object(), plain, {key_field}, ttl_field, more, true);
 }
 
+/// Says what is wrong at the place where the parser stops in an invalid text.
+std::string syntax_error_in(std::string_view text, const json::parse_options& options) {
+    boost::system::error_code error;
+    const std::size_t at = json::parser({}, options).write(text.data(), text.size(), error);
+    const std::string_view before = cli::trimmed(text.substr(0, at)), rest = cli::trimmed(text.substr(at));
+    if (rest.empty()) return error.message();
+    if (rest.starts_with("NaN") || rest.starts_with("Infinity")) return "JSON does not allow NaN or Infinity";
+    if (rest.starts_with('/') || rest.starts_with('#')) return "JSON does not allow comments";
+    if (rest.starts_with('`')) return "a Markdown code fence";
+    if (before.ends_with(',') && (rest.starts_with('}') || rest.starts_with(']'))) return "a trailing comma";
+    return error.message() + " at " + preview(rest, 20);
+}
+
 }  // namespace
 
 Found record_of(std::string_view text, const std::string& key_field, const std::string& ttl_field,
@@ -262,7 +275,7 @@ Found record_of(std::string_view text, const std::string& key_field, const std::
     const json::value value = json::parse(text, error, {}, options);
     if (error && !is_utf8(text))
         return refuse("not UTF-8: specify the file's encoding, for example --encoding windows-1252");
-    if (error) return refuse("not valid JSON", error.message());
+    if (error) return refuse("not valid JSON", syntax_error_in(text, options));
     if (!value.is_object()) return refuse("not a JSON object");
     const json::object* item = dynamodb_item(value.get_object());
     if (item == nullptr) return record_of_object(value.get_object(), text, {key_field}, ttl_field, more, false);

@@ -142,6 +142,13 @@ TEST(Csv, TheOtherLinesOfABrokenRowAreNotMistakenForRows) {
               (Texts{broken, doubt, doubt, "b=2"}));
     // The stray quote is closed by one that opens a later field.
     EXPECT_EQ(read_csv("key,value\na,\"open\nb,2\nc,\",x\"\nd,4\n"), (Texts{broken, doubt, doubt, "d=4"}));
+    // The delimiter before the opening quote is missing.
+    EXPECT_EQ(read_csv("key,value,n\na\"two\nlines\",1\nb,2,\n"), (Texts{broken, doubt, "b=2"}));
+}
+
+TEST(Csv, AHeaderWithAnUnquotedCarriageReturnIsRefused) {
+    EXPECT_NE(read_csv("key,value\ra,1\rb,2\n")[0].find("mixed line ends"), std::string::npos);
+    EXPECT_EQ(read_csv("key,value,\"a\rb\"\na,1,\n"), Texts{"a=1"});
 }
 
 TEST(Csv, AnEscapeNeverDropsTheBackslashBeforeALetter) {

@@ -20,6 +20,21 @@ TEST(JsonRecords, ReadsWhatExportWrites) {
         (Texts{"a=1", std::string("\xff=\0\x01", 4)}));
 }
 
+TEST(JsonRecords, ARefusalNamesWhatIsNotJson) {
+    for (const auto& [text, cause] : {std::pair{R"({"a": NaN})", "NaN"},
+                                      {R"({"a": -Infinity})", "Infinity"},
+                                      {"// remark", "comments"},
+                                      {R"({"a": 1 /* remark */})", "comments"},
+                                      {"```json", "code fence"},
+                                      {R"({"a": 1, })", "trailing comma"},
+                                      {"{\"a\": [1,\n]}", "trailing comma"},
+                                      {R"({"a": None})", "at None"}}) {
+        Lines lines(text_source(std::string(text) + "\n"), 4096);
+        const std::string detail = JsonRecords(lines, "a").next().refusal.detail;
+        EXPECT_NE(detail.find(cause), std::string::npos) << text << ": " << detail;
+    }
+}
+
 TEST(JsonRecords, AFieldNameMatchesCaseInsensitivelyIfThereIsNoExactMatch) {
     EXPECT_EQ(read_json(R"({"ID":7})", "id"), (Texts{R"(7={"ID":7})"}));
     EXPECT_EQ(read_json(R"({"ID":7,"id":8})", "id"), (Texts{R"(8={"ID":7,"id":8})"}));
