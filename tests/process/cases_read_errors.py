@@ -51,33 +51,38 @@ ssize_t preadv64v2(int file, const struct iovec* into, int count, off_t at, int 
 OUTAGE_S = 15
 
 
+def largest_sstable(daemon):
+    engine = os.path.join(daemon.data, "engine")
+    return max((os.path.join(engine, name) for name in os.listdir(engine) if name.startswith("table-")), key=os.path.getsize)
+
+
 class ReadErrors(unittest.TestCase):
     long = True
 
-    def start(self, nodes):
-        """Starts a cluster with data in SSTables. The disk of its last node can be made to fail."""
+    def start(self, nodes, keys=3000, memtable="256 KiB"):
+        """Starts a cluster with data in SSTables. The disk of each node can be made to fail, by default the last one's."""
         if shutil.which("cc") is None or SANITIZER != "none":
             self.skipTest("a failing disk is played by a library, which needs cc and a build without sanitizers")
         self.workspace = self.enterContext(Workspace())
         library = self.workspace.file("failing.so")
         subprocess.run(["cc", "-shared", "-fPIC", "-o", library, self.workspace.file("failing.c", FAILING_DISK)], check=True)
-        self.cluster = Cluster(self.workspace, nodes, **SETTINGS, storage_engine__lsm__memtable_bytes="256 KiB",
+        self.cluster = Cluster(self.workspace, nodes, **SETTINGS, storage_engine__lsm__memtable_bytes=memtable,
                                storage_engine__lsm__block_cache_bytes="0")
         self.ill, self.daemon = nodes - 1, self.cluster.daemons[-1]
-        self.daemon.environment.update(LD_PRELOAD=library, FAULT_FILE=self.workspace.file("fault"))
+        for node, daemon in enumerate(self.cluster.daemons):
+            daemon.environment.update(LD_PRELOAD=library, FAULT_FILE=self.workspace.file("fault%d" % node))
         self.cluster.start()
-        self.cli, self.keys = Cli(self.daemon), filled_keys(3000)
+        self.cli, self.keys = Cli(self.daemon), filled_keys(keys)
         self.assertEqual(fill(self.cluster, self.keys)[:3], [])
         wait_at_rest(self.daemon)
-        engine = os.path.join(self.daemon.data, "engine")
-        self.sstable = max((os.path.join(engine, name) for name in os.listdir(engine) if name.startswith("table-")), key=os.path.getsize)
+        self.sstable = largest_sstable(self.daemon)
 
     def fail_sector(self):
         facts = os.stat(self.sstable)
-        self.workspace.file("fault", "%d %d" % (facts.st_ino, facts.st_size // 2))
+        self.workspace.file("fault%d" % self.ill, "%d %d" % (facts.st_ino, facts.st_size // 2))
 
     def mend(self):
-        os.remove(self.workspace.file("fault"))
+        os.remove(self.workspace.file("fault%d" % self.ill))
 
     def problem(self):
         return self.cluster.status(self.ill).problem or ""
@@ -104,11 +109,39 @@ class ReadErrors(unittest.TestCase):
         wait_until("a clean scrub", lambda: self.cli.json("scrub")[1]["bad"] == [], patience_s=90)
         self.assert_recovers()
 
+    def check_damage_on_every_replica(self, damage):
+        """Damages another part of the token range on each node, so that every key still has an intact replica."""
+        self.start(2, keys=500, memtable="64 KiB")
+        for daemon in self.cluster.daemons:
+            wait_at_rest(daemon)
+        # So few keys share a bucket of the Merkle tree, which each node must scan after its restart to answer for a part of it.
+        for node, daemon in enumerate(self.cluster.daemons):
+            self.cluster.terminate(node)
+            sstable = largest_sstable(daemon)
+            damage(node, sstable, os.path.getsize(sstable) * (2 * node + 1) // 5)
+        self.cluster.heal()
+        for node, daemon in enumerate(self.cluster.daemons):
+            self.assertEqual(Cli(daemon)("scrub", "--no-wait").returncode, 0)
+            wait_until("a discarded block", lambda: self.cluster.counter(node, "blocks_discarded"), patience_s=60)
+        self.assert_recovers()
+
+    def test_bad_sectors_in_different_keys_of_all_replicas_are_repaired(self):
+        self.check_damage_on_every_replica(
+            lambda node, sstable, offset: self.workspace.file("fault%d" % node, "%d %d" % (os.stat(sstable).st_ino, offset)))
+
+    def test_wrong_checksums_in_different_keys_of_all_replicas_are_repaired(self):
+        def overwrite(node, sstable, offset):
+            with open(sstable, "r+b") as file:
+                file.seek(offset)
+                file.write(b"damage")
+
+        self.check_damage_on_every_replica(overwrite)
+
     def test_a_disk_that_fails_every_read_warns_and_keeps_its_data(self):
         self.start(3)
         with open(self.sstable, "rb") as file:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-        self.workspace.file("fault", "0 0")
+        self.workspace.file("fault%d" % self.ill, "0 0")
         if self.cli("scrub").returncode == 0:
             self.skipTest("this file system keeps all files in memory")
         for _ in range(OUTAGE_S):

@@ -116,12 +116,13 @@ bool BadBlockRepair::waits_for_replica(const Damage& damage) const {
 }
 
 /// Whether a replica can restore what this node discards. If all replicas are damaged, they must neither all discard
-/// nor all wait, so the one with the highest ID keeps its blocks until another has been repaired.
+/// nor all wait, so the one with the highest ID keeps its blocks until another has been repaired. A node
+/// that is being rebuilt need not defer to a lower ID, because the other replica is already waiting for it.
 bool BadBlockRepair::is_source(NodeId node) const {
     const wire::RosterEntry* entry = members_.entry(node);
     if (entry == nullptr || entry->refilling_milli != 0) return false;
     if (members_.state(node) != PeerState::alive && members_.state(node) != PeerState::slow) return false;
-    return !entry->has(wire::Alarm::damaged_file) || catalogue_.self() < node;
+    return !entry->has(wire::Alarm::damaged_file) || catalogue_.self() < node || members_.self().refilling_milli != 0;
 }
 
 /// Losing a hint forces a repair of every partition, so all readable hints are delivered before the block is discarded.

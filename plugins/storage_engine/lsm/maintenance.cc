@@ -18,10 +18,17 @@ constexpr Duration look_in_need_every = seconds(1);
 constexpr Duration retry_reads_every = seconds(1);
 constexpr Duration look_for_work_every = seconds(60);
 constexpr std::size_t files_per_permit = 256;
-constexpr std::uint32_t failures_max = 10;      // in a row, a pause of the kernel between them: then writes wait for it
+constexpr std::uint32_t failures_max = 10;  // in a row, a pause of the kernel between them: then writes wait for it
 
 bool due(WallTime last, WallTime now, Duration every) {
     return now < last || last + every <= now;  // the wall clock may jump back
+}
+
+/// A read from an earlier snapshot can still meet a discarded block, and marks its file as damaged once more.
+bool is_damaged_only_by_hidden_blocks(const Version& version) {
+    const auto has_met_block = [](const TablePtr& table) { return table->damaged() && !table->faults().all().empty(); };
+    const auto has_any = [&](const auto& level) { return std::ranges::any_of(level, has_met_block); };
+    return std::ranges::any_of(version.levels, has_any) && bad_blocks_of(version).empty();
 }
 
 }  // namespace
@@ -46,6 +53,10 @@ std::unique_ptr<Work> Maintenance::next(std::uint64_t budget_bytes, WallTime now
     if (look_at_space) looked_at_space_ = now;
     const bool look_for_errors = due(looked_for_read_errors_, now, retry_reads_every);
     if (look_for_errors) looked_for_read_errors_ = now;
+    if (look_for_errors && is_damaged_only_by_hidden_blocks(*state_.version)) {
+        forgive_deleted(*state_.version);
+        look_ = true;
+    }
     const bool retries_reads = look_for_errors && look_for_read_errors();
     find_old_segments();
     if (std::exchange(has_changed_, false)) drop_spent_range_tombstones();

@@ -197,12 +197,17 @@ void RangeHashes::continue_scan(const port::Turn& turn) {
         pace_.worked(cost);
         scan_at_ = later.now.steady + throttle_.pause_after(later.now.steady, cost, pressure_milli(),
                                                             pace_.longest_step(bytes / scanned_bytes_per_moved_byte));
+        const TokenRange tokens = scan_->wanted.tokens;
         if (stopped_ || !outcome) scan_.reset();
         if (stopped_) return;
-        if (!outcome)
-            answer(later, outcome);
-        else if (scan_->is_complete)
+        if (!outcome) {
+            // The bad block may lie outside the requested range, so a wider scan is repeated for that range alone.
+            Waiting& front = waiting_.front();
+            const bool was_wider = tokens.first < front.left.first || front.left.last < tokens.last;
+            if (!was_wider || !std::exchange(front.wide, false)) answer(later, outcome);
+        } else if (scan_->is_complete) {
             end_scan();
+        }
         go_on(later);
     };
     works_.start(turn, port::WorkQueue::background_read, std::move(work), std::move(stepped));

@@ -3,8 +3,22 @@
 #include <utility>
 
 #include "repair/scheduler/anti_entropy.h"
+#include "repair/scheduler/damaged_replicas.h"
 
 namespace ashlar::repair {
+namespace {
+
+/// Returns the partitions of a group in which this node is missing data.
+GroupCells incomplete_cells(const tables::MissingRanges& missing, const std::vector<TableId>& tables,
+                            const std::vector<TokenRange>& partitions) {
+    GroupCells out;
+    for (const TableId table : tables)
+        for (std::uint32_t number = 0; number < partitions.size(); ++number)
+            if (!missing.complete(table, partitions[number])) out.add(table, number);
+    return out;
+}
+
+}  // namespace
 
 /// Returns the partitions of a group that must still be compared individually, because they have something to repair or
 /// purge, or their hashes need a scan.
@@ -90,6 +104,11 @@ void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const 
         end.left_out = outcome.left_out.runs();
     } else {
         partitions_.set_apart(running.group, outcome.left_out, false);
+        // A single bad block can fail the whole group, and must not keep this node from fetching everything else.
+        if (tools_.missing.any() && has_damaged_replica(tools_.members, group.owners)) {
+            const std::vector<TableId>& tables = partitions_.map().replications[group.of.replication].tables;
+            partitions_.set_apart(running.group, incomplete_cells(tools_.missing, tables, tokens), false);
+        }
         ++so_far_.rounds_failed;
         counters_.failed.add();
         so_far_.problem = outcome.problem;

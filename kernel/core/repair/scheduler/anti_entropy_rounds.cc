@@ -4,8 +4,24 @@
 
 #include "kit/invariant.h"
 #include "repair/scheduler/anti_entropy.h"
+#include "repair/scheduler/damaged_replicas.h"
 
 namespace ashlar::repair {
+namespace {
+
+constexpr std::size_t missing_parts_most = 64;
+
+/// Returns the first few parts of a partition that this node is missing.
+base::TokenRanges missing_parts(const tables::MissingRanges& missing, TableId table, const TokenRange& partition) {
+    base::TokenRanges out;
+    for (const ledger::Gap& gap : missing.gaps())
+        if (gap.concerns(table)) out = base::united(out, base::common(gap.tokens, {partition}));
+    std::erase_if(out, [&](const TokenRange& part) { return missing.complete(table, part); });
+    out.resize(std::min(out.size(), missing_parts_most));
+    return out;
+}
+
+}  // namespace
 
 bool AntiEntropy::allows_purge(TableId table) const {
     return std::ranges::any_of(tables_, [table](const ComparedTable& one) { return one.id == table && one.forgets; });
@@ -66,8 +82,16 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
         if (job != nullptr) jobs_.done(turn, *job, false, 0, tally);
         return;
     }
-    const RoundRequest request = round_request(
-        turn, place.first, job == nullptr ? partitions_with(turn.now.steady, place) : job->tokens, *state, job);
+    // A damaged replica keeps its bad blocks until this node is complete (repair/bad_block_repair.h), and comparisons
+    // that include them fail. This node therefore compares one partition at a time, and only what it is missing.
+    const bool avoids_damage =
+        job == nullptr && tools_.missing.any() && has_damaged_replica(tools_.members, state->owners);
+    base::TokenRanges parts;
+    if (avoids_damage) parts = missing_parts(tools_.missing, place.first, state->tokens);
+    std::vector<TokenRange> partitions = job != nullptr ? job->tokens : std::vector{state->tokens};
+    if (job == nullptr && !avoids_damage) partitions = partitions_with(turn.now.steady, place);
+    if (parts == partitions) parts.clear();
+    RoundRequest request = round_request(turn, place.first, std::move(partitions), *state, job);
     const std::uint64_t name = ++names_;
     Running& running = running_[name];
     running.table = place.first;
@@ -84,13 +108,28 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
     running.survey_generation = awaited_.generation();
     if (job != nullptr) running.job = *job;
     running.whole = (job == nullptr || job->tokens.size() > 1 || job->tokens.front() == state->tokens) &&
-                    request.others.size() + 1 == state->owners.size() && !request.dry_run;
+                    request.others.size() + 1 == state->owners.size() && !request.dry_run && parts.empty();
     if (job == nullptr)
         for (const TokenRange& tokens : running.partitions)
             kit::existing(partitions_.find(place.first, tokens), "the partition is scheduled").running = true;
+    if (!parts.empty()) {
+        request.partitions = parts;
+        request.non_owners.clear();
+    }
+    // A comparison of parts proves nothing about the partition, so all that it can do is complete those parts.
+    const auto fill_parts = [this, parts](const port::Turn& later, const Running& done, const RoundResult& outcome) {
+        PartitionState* partition = partitions_.find(done.table, done.partitions.front());
+        if (partition == nullptr || epoch_ != ring().epoch || !holds_still(done, partition->tokens)) return;
+        if (!outcome.answered) return put_off(later.now.steady, *partition, outcome);
+        partition->not_before = later.now.steady + std::min(PartitionSchedule::priority_pause, interval());
+        tools_.missing.filled(later, {{done.table, parts}}, done.times_marked);
+    };
     auto round = std::make_shared<SyncRound>(
         tools_, request,
-        [this, name](const port::Turn& later, const RoundResult& outcome) { ended(later, name, outcome); });
+        [this, name, fill_parts, is_partial = !parts.empty()](const port::Turn& later, const RoundResult& outcome) {
+            if (is_partial && running_.contains(name)) fill_parts(later, running_.at(name), outcome);
+            ended(later, name, outcome);
+        });
     running.round = round;
     round->begin(turn);
 }

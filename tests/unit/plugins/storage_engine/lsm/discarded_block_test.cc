@@ -41,6 +41,15 @@ TEST_F(DiscardedBlock, ARestartServesWhatWasServedBeforeIt) {
     EXPECT_EQ(get(2, "key"), "d");
 }
 
+TEST_F(DiscardedBlock, AReadFromAnEarlierSnapshotDoesNotLeaveTheFileDamaged) {
+    const auto earlier = engine->snapshot();
+    ASSERT_TRUE(fine(discard()));
+    ASSERT_FALSE(earlier->get(at(1, "key")));
+    ASSERT_EQ(fact("damaged_tables"), 1);
+    maintain(WallTime{0} + seconds(10));
+    EXPECT_EQ(fact("damaged_tables"), 0);
+}
+
 TEST_F(DiscardedBlock, StaysUntilTheDiskHasRoomToLogTheJoinedEntries) {
     disk->set_capacity(disk->used());
     maintain(WallTime{0} + seconds(10));
