@@ -103,8 +103,8 @@ public:
     /// Whether bytes from a peer or a file are a well-formed, canonical entry of this resolver. Bounded work.
     virtual Result<void> check(View entry) const noexcept = 0;
 
-    // The methods below exist since revision 7, and concern only resolvers with the capability applies_operations. Each
-    // receives a value that read() has shown. Modules of earlier revisions lack them
+    // The methods below exist since revision 7, and concern only resolvers with the capability applies_operations. A
+    // `value` is one that read() has shown. Modules of earlier revisions lack these methods
     // (kernel/host/plugins/earlier_resolver.h), so add methods only at the end.
 
     /// Whether operations only add to this value, as increments do, so that applying one late cannot undo a later
@@ -120,6 +120,10 @@ public:
         if (std::from_chars(value.value.data(), end, sum).ptr != end) return std::nullopt;
         return sum;
     }
+
+    /// Whether this operation removes something from the entry that update() is given. The coordinator then merges the
+    /// entries of a read quorum into its own first, so that the operation does not miss an acknowledged addition.
+    virtual bool removes_observed(View /*operation*/) const noexcept { return false; }
 };
 
 }  // namespace ashlar

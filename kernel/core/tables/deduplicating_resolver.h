@@ -37,6 +37,7 @@ public:
     Result<Bytes> settle(View entry, const Keep& keep) const noexcept override;
     Result<void> check(View entry) const noexcept override;
     bool only_accumulates(const Version& value) const noexcept override { return plugin_.only_accumulates(value); }
+    bool removes_observed(View operation) const noexcept override { return plugin_.removes_observed(operation); }
     std::optional<std::int64_t> reported_sum(const Version& value) const noexcept override {
         return plugin_.reported_sum(value);
     }

@@ -13,9 +13,8 @@ namespace ashlar::crdt {
 namespace {
 
 /// Steps that only take away are the way out of a value that is too large, so they may leave a tombstone in it.
-bool adds(const Operation& operation) {
-    return std::any_of(operation.steps.begin(), operation.steps.end(),
-                       [](const Step& step) { return step.verb != Verb::remove && step.verb != Verb::clear; });
+bool removes(const Step& step) {
+    return step.verb == Verb::remove || step.verb == Verb::clear;
 }
 
 /// A plain value or a removal: replaces exactly what was seen, of any kind.
@@ -90,7 +89,7 @@ Result<Bytes> Crdt::update(View held, const Change& change) const noexcept {
         if (is_question(*operation)) return kinds_told(held, state, change.wall);
         // What the client saw and this node does not hold yet stays to be joined: only what is held is taken away.
         if (auto applied = apply(*operation, change, *seen, state); !applied) return applied.error();
-        may_grow = adds(*operation);
+        may_grow = !std::ranges::all_of(operation->steps, removes);
     } else {
         put_plain(change, *seen, state);
         state.context.merge(*seen);
@@ -156,6 +155,11 @@ Result<void> Crdt::check(View entry) const noexcept {
     Result<State> state = State::open(entry);
     if (!state) return state.error();
     return {};
+}
+
+bool Crdt::removes_observed(View operation) const noexcept {
+    const Result<Operation> parsed = parse_operation(operation);
+    return parsed && std::ranges::any_of(parsed->steps, removes);
 }
 
 bool Crdt::only_accumulates(const Version& value) const noexcept {

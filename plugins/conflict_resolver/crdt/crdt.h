@@ -43,6 +43,7 @@ public:
     Result<void> check(View entry) const noexcept override;
     /// Only a counter does, because sets, registers and maps also have operations that remove or replace.
     bool only_accumulates(const Version& value) const noexcept override;
+    bool removes_observed(View operation) const noexcept override;
 
 private:
     Error kinds_told(View held, const State& state, WallTime now) const;

@@ -20,6 +20,8 @@ protected:
             for (std::uint32_t other = 1; other <= 6; ++other) cluster->silence(node, other);
     }
     static port::Request get() { return TestNode::order_of(port::Call::get, "key"); }
+    static Bytes add(char element) { return Bytes("\315crdt\x01\x01\x00\x02\x01", 10) + element; }
+    static Bytes remove(char element) { return Bytes("\315crdt\x01\x01\x00\x03\x01", 10) + element; }
     static Bytes increment() { return Bytes("\315crdt\x01\x01\x00\x01\x02", 10); }
 
     std::optional<TestCluster> cluster;
@@ -137,6 +139,18 @@ TEST_F(Availability, AReplicaThatAwaitsItsHintsReportsNoSum) {
     EXPECT_EQ(cluster->get(1, "key").value(), "3");
 }
 
+TEST_F(Availability, AReplicaRemovesAnElementThatItMissedWithoutNoticing) {
+    start("crdt", add('a'));
+    cluster->hold_back("push_hint");
+    cluster->hold_back_comparisons();
+    cluster->cut(1, 2);
+    ASSERT_TRUE(cluster->put(2, "key", add('t')).ok());
+    cluster->cut(1, 2, false);
+    ASSERT_TRUE(cluster->put(1, "key", remove('t')).ok());
+    cluster->let_go();
+    EXPECT_EQ(cluster->get(2, "key", all).value(), R"(["a"])");
+}
+
 class ReturnedReplica : public Availability {
 protected:
     /// Node 1 has missed the addition of "t" to a set, and waits for its hints.
@@ -149,8 +163,6 @@ protected:
         cluster->at(1).restart();
         cluster->bring_back(1);
     }
-    static Bytes add(char element) { return Bytes("\315crdt\x01\x01\x00\x02\x01", 10) + element; }
-    static Bytes remove(char element) { return Bytes("\315crdt\x01\x01\x00\x03\x01", 10) + element; }
 };
 
 TEST_F(ReturnedReplica, RemovesAnElementThatItHasMissed) {
@@ -159,9 +171,33 @@ TEST_F(ReturnedReplica, RemovesAnElementThatItHasMissed) {
     EXPECT_EQ(cluster->get(2, "key", all).value(), R"(["a"])");
 }
 
+TEST_F(ReturnedReplica, AddsAnElementWithoutReading) {
+    const std::uint64_t reads = cluster->said("read_request");
+    ASSERT_TRUE(cluster->put(1, "key", add('b')).ok());
+    EXPECT_EQ(cluster->said("read_request"), reads);
+}
+
+TEST_F(ReturnedReplica, LetsTheRemovalsThatWaitForOneKeyShareARead) {
+    const std::uint64_t reads = cluster->said("read_request");
+    const Bytes operation = remove('t');
+    port::Request request = TestNode::order_of(port::Call::put, "key");
+    request.item.value = operation;
+    cluster->hold_back("read_response");
+    std::vector<port::Ticket> tickets;
+    for (int i = 0; i < 20; ++i) {
+        tickets.push_back(cluster->at(1).send(request));
+        cluster->run(milliseconds(1));
+    }
+    cluster->let_go();
+    cluster->run(milliseconds(100));
+    for (const port::Ticket ticket : tickets) EXPECT_TRUE(cluster->at(1).take(ticket).value().ok());
+    // There are two reads, each of which asks two replicas for at most a hash and an entry.
+    EXPECT_LE(cluster->said("read_request") - reads, 8u);
+}
+
 TEST_F(ReturnedReplica, AcceptsAStrictOperationAlthoughItCannotCatchUp) {
     hang({2, 3});
-    const Bytes operation = add('b');
+    const Bytes operation = remove('a');
     port::Request request = TestNode::order_of(port::Call::put, "key");
     request.item.value = operation;
     request.strict = true;

@@ -32,6 +32,7 @@ struct Handling {
     std::uint32_t place = 0;        ///< The position of the item in its batch.
     Instant began;
     Instant deadline;
+    Instant caught_up_at{0};  ///< When this write, or an earlier holder of its key's lock, last began to catch up.
     Consistency read_level;
     Consistency write_level;
     std::shared_ptr<const ring::Needs> write_needs;

@@ -111,6 +111,7 @@ void Operations::release_key(Operation& op) {
     const base::SlotId next = key_locks_.leave(op.table, op.key, op.id);
     if (!next.given()) return;
     at(next).holds_lock = true;
+    at(next).caught_up_at = op.caught_up_at;
     ready_.push_back(next);
 }
 

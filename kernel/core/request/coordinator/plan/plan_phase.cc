@@ -26,11 +26,11 @@ bool still_holds(const Operation& op, const tables::ServedTable& table, const Re
     return reading.truncated || kit::context_holds(reading.context, op.outcome.made);
 }
 
-bool may_lack_elements(const CoordinatorContext& context, const Operation& op, const tables::ServedTable& table,
-                       const FoundEntry& own) {
-    if (own.has_value() && table.resolver.resolver->only_accumulates(own.reading->versions.front())) return false;
-    return (context.catalogue.may_be_stale() || !op.outcome.knows_key) &&
-           tables::is_owner(table.placement->walk(op.token), context.catalogue.self());
+/// A fallback node cannot catch up. A write that has waited for its key's lock profits from any read that began after
+/// it had arrived, so that the removals from a hot set do not each wait for a read of their own.
+bool may_lack_elements(const Operation& op, const tables::ServedTable& table, NodeId self) {
+    return op.caught_up_at < op.began && table.resolver.resolver->removes_observed(op.value) &&
+           tables::is_owner(table.placement->walk(op.token), self);
 }
 
 }  // namespace
@@ -81,7 +81,8 @@ void PlanPhase::continue_after_read(const port::Turn& turn, Operation& op, const
                                                              const FoundEntry* own) const {
     WriteFacts facts{table.rules, context_.limits, op, own};
     facts.is_over_quota = context_.catalogue.usage().is_full(*table.table);
-    if (own != nullptr && op.is_crdt_operation) facts.may_lack_elements = may_lack_elements(context_, op, table, *own);
+    if (own != nullptr && op.is_crdt_operation)
+        facts.may_lack_elements = may_lack_elements(op, table, context_.catalogue.self());
     // The other facts only decide whether to look the entry up.
     if (own != nullptr) return facts;
     const Instant oldest_retry{turn.now.steady.us - context_.limits.tombstone_grace.us};
@@ -162,6 +163,7 @@ void PlanPhase::plan_with_entry(const port::Turn& turn, Operation& op, tables::S
     const WritePlan plan = plan_write(facts_of(turn, op, table, &own));
     if (plan.action == WritePlan::Action::catch_up) {
         op.catches_up = true;
+        op.caught_up_at = turn.now.steady;
         return lifecycle_.proceed(turn, op.id);
     }
     if (plan.is_crowded) crowded_.note(op.table, op.key);

@@ -33,7 +33,7 @@ struct WriteFacts {
     /// The coordinator's own entry for the key, or nullptr if it has not been looked up.
     const FoundEntry* own = nullptr;
     bool is_over_quota = false;
-    /// This replica may have missed operations on a CRDT from which an operation can remove something.
+    /// The write removes something from a CRDT, and this replica has not read the others since the write arrived.
     bool may_lack_elements = false;
 
     // The remaining facts are gathered only while `own` is nullptr.

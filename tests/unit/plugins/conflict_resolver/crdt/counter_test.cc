@@ -33,6 +33,16 @@ TEST_F(Counters, OnlyACounterAccumulatesAndReportsASum) {
     }
 }
 
+TEST_F(Counters, OnlyRemovalsAndClearsDependOnWhatTheCoordinatorHolds) {
+    const auto removes = [this](const Steps& steps) { return resolver.removes_observed(steps.bytes()); };
+    EXPECT_FALSE(removes(Steps().increment(1)));
+    EXPECT_FALSE(removes(Steps().add("tea")));
+    EXPECT_FALSE(removes(Steps().assign("7")));
+    EXPECT_TRUE(removes(Steps().add("milk").remove("tea")));
+    EXPECT_TRUE(removes(Steps().clear({"field"})));
+    EXPECT_FALSE(resolver.removes_observed("not an operation"));
+}
+
 TEST_F(Counters, AModuleOfAnEarlierRevisionStillReportsItsSumButIsNotTakenToAccumulate) {
     const host::EarlierResolver earlier(resolver);
     const Bytes entry = apply("", 1, Steps().increment(5));
