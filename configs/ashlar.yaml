@@ -30,6 +30,9 @@ node:
   # Absolute path of the directory for all data of this node. Nodes cannot share a directory. It is created if
   # its parent exists. (text)
   data_directory: /var/lib/ashlar
+  # Whether the node refuses to start while /etc/fstab lists a file system for its data directory that is not
+  # mounted. Turn it off if that file does not describe this system, as in a chroot. (boolean; true, false)
+  check_fstab: true
   # Data centre of this node, used for replica placement. (text)
   datacentre: dc1
   # Rack of this node. Replicas are spread across racks. (text)

@@ -158,11 +158,12 @@ if [ -d /run/systemd/system ]; then
   if [ "$1" -ge 1 ]; then systemctl try-restart ashlard.service || :; fi
 fi
 
-# Restart the additional nodes of this machine that are running, one at a time.
+# Restart the additional nodes of this machine that are running, one at a time. If a node has not started, print the reason.
 %posttrans server
 if [ -d /run/systemd/system ]; then
+  case $(systemctl is-active ashlard.service) in activating | failed) ashlard --check-config >/dev/null || : ;; esac
   for unit in $(systemctl list-units --plain --no-legend --state=active 'ashlard@*.service' | cut -d' ' -f1); do
-    systemctl try-restart "$unit" || :
+    systemctl try-restart "$unit" || ashlard --check-config --node "$(echo "$unit" | tr -dc 0-9)" >/dev/null || :
   done
 fi
 

@@ -63,7 +63,8 @@ Result<void> StartingNode::open() {
     secure(security, process.setup.config, process.keys);
     const auto answers = http.open([this] { return progress.sentence(); });
     written = host::last_written(data);
-    auto opened = host::DataDirectory::open(data, process.open_files);
+    auto opened =
+        host::DataDirectory::open(data, process.open_files, process.setup.config.number("node.check_fstab") != 0);
     // Report the data directory's error first. If another process holds the directory, it also holds the port, and the
     // port's error would be misleading.
     if (!opened) return opened.error();

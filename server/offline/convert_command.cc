@@ -196,7 +196,7 @@ Result<Conversion> convert_directory(const host::Flags& flags, const host::Setup
     if (auto became = become_owner(data); !became) return became.error();
     ::umask(0077);
     const WallTime written = host::last_written(data);
-    auto directory = host::DataDirectory::open(data, open_files);
+    auto directory = host::DataDirectory::open(data, open_files, setup.config.number("node.check_fstab") != 0);
     if (!directory && directory.error().code == Code::closed)
         return fail(Code::closed,
                     "the node must be stopped, and only one conversion can run: " + directory.error().detail);

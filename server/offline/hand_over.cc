@@ -10,15 +10,16 @@
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <memory>
 #include <string_view>
 #include <vector>
 
-#include "host/files/data_directory.h"
 #include "host/files/descriptor.h"
 #include "host/files/node_file_names.h"
+#include "host/files/volumes.h"
 #include "kit/text.h"
 
 namespace ashlar::server {
@@ -57,19 +58,34 @@ bool give_entry(const host::FileDescriptor& directory, const std::string& name, 
     return ::fchownat(directory.get(), name.c_str(), user, static_cast<gid_t>(-1), AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-/// Whether an entry of a data directory shows that something other than Ashlar uses the directory too.
-bool is_foreign(const std::string& name) {
-    return !host::is_node_file(name) && name != "lost+found" && !name.starts_with("node-");
+std::filesystem::path normal_form(const std::string& path) {
+    return (std::filesystem::path(path) / "").lexically_normal().parent_path();
 }
 
-/// The node makes the same check, but the service's sandbox mounts each writable directory on itself, so only the
-/// mounts of the first process show whether a volume is missing. The service's start timeout limits the wait.
-void wait_until_mounted(const std::string& path) {
-    const auto check = [&] { return host::check_mounted(path, "/etc/fstab", "/proc/1/mounts"); };
-    const auto mounted = check();
-    if (mounted) return;
-    std::fprintf(stderr, "ashlard: waiting, because %s\n", mounted.error().detail.c_str());
-    while (!check()) ::sleep(1);
+/// Returns `path` relative to `folder`, or an empty path if it does not lie below it.
+std::filesystem::path part_below(const std::string& path, const std::string& folder) {
+    const std::string inner = normal_form(path), prefix = normal_form(folder) / "";
+    return inner.starts_with(prefix) ? inner.substr(prefix.size()) : "";
+}
+
+/// Whether systemd itself has started this process, rather than a script or a shell within some unit.
+bool is_step_of_service() {
+    const char* const process = std::getenv("SYSTEMD_EXEC_PID");
+    return process != nullptr && process == std::to_string(::getpid());
+}
+
+/// Fails if a volume of the data directory is missing. While the service is starting, it waits instead, for as long as
+/// the start timeout allows. The node makes the same check, but the service's sandbox mounts each writable directory on
+/// itself, so only the mounts of systemd show whether a volume is missing.
+Result<void> await_volumes(const std::string& data) {
+    const char* const mounts = is_step_of_service() ? "/proc/1/mounts" : "/proc/self/mounts";
+    const auto missing = host::missing_volume(data, mounts);
+    if (!missing) return {};
+    const bool is_reload = std::getenv("MAINPID") != nullptr;
+    if (!is_step_of_service() || is_reload) return fail(Code::unavailable, missing->message());
+    std::fprintf(stderr, "ashlard: waiting, because %s\n", missing->message().c_str());
+    while (host::missing_volume(data, mounts)) ::sleep(1);
+    return {};
 }
 
 }  // namespace
@@ -83,23 +99,48 @@ Result<uid_t> user_of(const std::string& name) {
 }
 
 Result<void> give_directory(const std::string& path, const std::string& standard, uid_t user) {
-    const std::filesystem::path normal = (std::filesystem::path(path) / "").lexically_normal().parent_path();
-    const bool is_standard = normal == standard;
+    // A node may create its directory below the standard one. If that holds data, it belongs to another node.
+    if (!part_below(path, standard).empty() && !host::has_ledger(standard))
+        if (auto given = give_directory(standard, standard, user); !given) return given;
+    std::error_code unknown;
+    const bool is_standard = normal_form(path) == standard && !std::filesystem::is_symlink(standard, unknown);
     if (is_standard && ::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return refused(path);
     const host::FileDescriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!directory.is_open() && errno == ENOENT) return {};  // The node creates it, or says what to do.
-    struct stat facts {};
+    struct stat facts {
+    }, ledger{};
     if (!directory.is_open() || ::fstat(directory.get(), &facts) != 0) return refused(path);
-    const std::vector<std::string> names = names_in(directory);
-    std::error_code unknown;
+    const bool has_data =
+        ::fstatat(directory.get(), "ledger", &ledger, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(ledger.st_mode);
+    if (!is_standard && !has_data) return {};
+    // A common owner shows that the directory was the node's, unless it is root, who owns most shared directories.
     const bool is_own =
-        (is_standard && !std::filesystem::is_symlink(normal, unknown)) || std::ranges::none_of(names, is_foreign);
-    if (!(is_standard && is_own) && std::ranges::count(names, "ledger") == 0) return {};
+        is_standard || (facts.st_uid != 0 && facts.st_uid == ledger.st_uid) || !host::is_shared_directory(path);
     const bool changes_owner = is_own && facts.st_uid != user;
-    for (const std::string& name : names)
-        if (host::is_node_file(name) && !give_entry(directory, name, user, changes_owner)) return refused(path);
-    // Change the directory's own owner last, so that an interrupted run starts over.
+    for (const std::string& name : names_in(directory))
+        if (name != "ledger" && host::is_node_file(name) && !give_entry(directory, name, user, changes_owner))
+            return refused(path);
+    // The owners of the directory and of the ledger change last, so that an interrupted run starts over.
     if (changes_owner && ::fchown(directory.get(), user, static_cast<gid_t>(-1)) != 0) return refused(path);
+    if (has_data && !give_entry(directory, "ledger", user, changes_owner)) return refused(path);
+    return {};
+}
+
+Result<void> give_file(const std::string& path, const std::string& folder, uid_t user) {
+    std::vector<host::FileDescriptor> way;
+    way.emplace_back(::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    for (const std::filesystem::path& name : part_below(path, folder))
+        way.emplace_back(::openat(way.back().get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+    struct stat file {};
+    if (::fstat(way.back().get(), &file) != 0 || !S_ISREG(file.st_mode) || file.st_nlink > 1 || file.st_uid == user)
+        return {};
+    for (std::size_t i = 1; i < way.size(); ++i) {
+        struct stat facts {};
+        const bool is_own = i + 1 == way.size() ||
+                            (file.st_uid != 0 && ::fstat(way[i].get(), &facts) == 0 && facts.st_uid == file.st_uid);
+        if (is_own && ::fchownat(way[i].get(), "", user, static_cast<gid_t>(-1), AT_EMPTY_PATH) != 0)
+            return refused(path);
+    }
     return {};
 }
 
@@ -121,11 +162,15 @@ Result<void> hand_over(const host::Config& config, const std::string& user) {
     const auto number = user_of(user);
     if (!number) return number.error();
     const std::string& data = config.section("node").text("data_directory");
-    wait_until_mounted(data);
+    const auto mounted = config.number("node.check_fstab") != 0 ? await_volumes(data) : Result<void>{};
     for (const char* setting : {"bundle", "key", "certificate", "authority"})
         if (auto given = give_secret(config.section("security").text(setting), config_folder, *number); !given)
             return given;
-    return give_directory(data, standard_directory, *number);
+    if (!mounted) return mounted;
+    if (auto given = give_directory(data, standard_directory, *number); !given) return given;
+    // The audit file of an additional node lies beside that of the first node.
+    const std::string& audit = config.section("security").text("audit_file");
+    return give_file(audit, part_below(audit, data).empty() ? standard_directory : data, *number);
 }
 
 }  // namespace ashlar::server

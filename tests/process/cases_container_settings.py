@@ -69,8 +69,11 @@ class Addresses(unittest.TestCase):
 
     def test_a_new_or_empty_data_directory_is_given_to_the_node(self):
         self.addCleanup(self.machine, "rm", "-rf", "/volume")
-        self.machine("mkdir", "-p", "/volume/empty/lost+found")
-        for directory in "/volume/empty", "/volume/new/data":
+        self.machine("mkdir", "-p", "/volume/empty/lost+found", "/volume/two/engine/lost+found")
+        self.machine.write("/volume/kept/.gitkeep", "")
+        self.addCleanup(self.machine.write, "/etc/fstab", "")
+        self.machine.write("/etc/fstab", "/dev/sdb /volume ext4 noauto 0 0\n")  # It describes the machine that the image was made from.
+        for directory in "/volume/empty", "/volume/new/data", "/volume/kept", "/volume/two":
             self.start({}, "ASHLAR_NODE_DATA_DIRECTORY=" + directory)
             self.assertEqual(self.machine("stat", "-c", "%U", "/volume", directory + "/ledger").stdout, "root\nashlar\n")
 

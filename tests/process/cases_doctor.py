@@ -228,6 +228,21 @@ class SystemdService(unittest.TestCase):
                 self.assertGreater(remedies, 0)
                 self.assertTrue(self.starts(), self.machine("systemctl", "status", "--full", "ashlard").stdout)
 
+    def test_a_missing_volume_is_reported_instead_of_the_missing_directory(self):
+        self.place("/data/ashlar")
+        self.addCleanup(self.machine.write, "/etc/fstab", "")
+        self.machine.write("/etc/fstab", "/dev/sdb /data ext4 noauto 0 0\n")
+        found = self.checks()["data directory"]
+        self.assertIn("at /data, which is not mounted", found["measured"])
+        self.assertRegex(found["remedy"], "^mount it")
+        self.assertRegex(self.machine("ashlard", "--check-config").stderr, "warning: .*at /data, which is not mounted")
+
+    def test_a_subdirectory_is_recommended_if_the_data_directory_holds_other_files(self):
+        self.place("/data")
+        self.machine("mkdir", "-p", "/data/ledger")
+        self.apply_remedy(self.checks()["data directory"])
+        self.assertRegex(self.checks()["data directory"]["remedy"], "set node.data_directory to /data/ashlar.* -m 700 /data/ashlar$")
+
     def test_a_port_that_only_root_may_open_is_reported(self):
         self.machine.write("/etc/ashlar/ashlar.yaml", "listen:\n  clients: 127.0.0.1:311\n")
         self.assertFalse(self.starts())

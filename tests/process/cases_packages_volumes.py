@@ -57,3 +57,18 @@ class UpgradeOnAVolume(Packages):
         self.sh("systemctl stop ashlard; umount /data; systemctl start --no-block ashlard")
         wait_until("the service to wait", lambda: "at /data, which is not mounted" in self.sh("journalctl --unit=ashlard"))
         self.assertEqual(self.sh("mount /data; systemctl start ashlard; ashlar get order-1"), "paid")
+
+    def test_an_upgrade_says_why_a_node_below_an_obsolete_line_of_fstab_stays_down(self):
+        self.machine.write("/etc/fstab", "/dev/sdb /data ext4 noauto 0 0\n")
+        self.machine.write("/etc/ashlar/conf.d/data.yaml", "node: {data_directory: /data/ashlar}\n")
+        self.machine.write("/etc/systemd/system/ashlard.service.d/override.conf", "[Service]\nReadWritePaths=/data/ashlar\n")
+        self.sh("mkdir -p /data/ashlar; dpkg --install /root/latest/*.deb; ashlar put order-1 paid")
+        self.machine.write("/etc/systemd/system/ashlard.service.d/short.conf", "[Service]\nTimeoutStartSec=2\n")
+        self.assertIn("mounting would hide that data", self.sh("dpkg --install /root/today/*.deb 2>&1"))
+        self.sh("rm /etc/fstab /etc/systemd/system/ashlard.service.d/short.conf; systemctl daemon-reload; systemctl restart ashlard")
+        self.assertEqual(self.sh("ashlar get order-1"), "paid")
+
+    def test_a_purge_keeps_the_files_behind_a_link_if_no_node_has_run_there(self):
+        self.sh("mkdir -p /shared/ledger /shared/feed; touch /shared/ledger/books /shared/feed/news; ln -s /shared /var/lib/ashlar")
+        self.sh("dpkg --install /root/today/*.deb; dpkg --purge ashlar-server")
+        self.assertEqual(self.sh("find /shared -type f -user root | sort"), "/shared/feed/news\n/shared/ledger/books\n")

@@ -267,6 +267,8 @@ class Service(unittest.TestCase):
 
     def test_the_data_directory_may_be_a_link(self):
         self.lay("mkdir /data/ashlar; ln -s /data/ashlar /var/lib/ashlar")
+        self.refused("sudo install -d -o ashlar -g ashlar -m 700 /data/ashlar")
+        self.machine("install", "-d", "-o", "ashlar", "/data/ashlar")
         self.keeps_its_data_in("/data/ashlar")
 
     def test_a_link_to_a_missing_data_directory_is_reported(self):
@@ -287,10 +289,10 @@ class Service(unittest.TestCase):
 
     def test_a_directory_without_the_data_of_a_node_is_left_alone_and_the_message_says_what_to_do(self):
         self.lay("mkdir /data/empty /data/postgres; touch /data/postgres/file")
-        for directory in "/data", "/data/empty", "/data/missing":
+        for directory, advised in ("/data", "/data/ashlar"), ("/data/empty", "/data/empty"), ("/data/missing", "/data/missing"):
             self.configure("node: {data_directory: %s}\n" % directory)
             self.drop_in("ReadWritePaths=-%s\n" % directory)
-            self.refused("volume that is not mounted", "sudo install -d -o ashlar -g ashlar -m 700 " + directory)
+            self.refused("volume that is not mounted", "sudo install -d -o ashlar -g ashlar -m 700 " + advised)
         self.assertEqual(self.machine("find", "/data", "-user", "ashlar", "-o", "-name", "missing").stdout, "")
 
     def test_the_files_of_others_in_the_data_directory_keep_their_owner(self):
@@ -324,16 +326,49 @@ class Service(unittest.TestCase):
         self.lay("true")
         done = self.machine("ashlard", "--set", "node.data_directory=/data/ashlar")
         self.assertEqual((done.returncode, self.machine("ls", "/data").stdout), (75, ""))
-        self.assertIn("at /data, which is not mounted", done.stdout + done.stderr)
+        self.assertRegex(done.stdout + done.stderr, "at /data, which is not mounted.* set node.check_fstab to false")
+        give = "ashlard", "--set", "node.data_directory=/data/ashlar", "--give-to", "ashlar"
+        self.assertEqual(self.machine(*give).returncode, 1, "only the service waits")
+        self.machine("install", "-d", "-o", "ashlar", "/data/ashlar")
+        self.configure("node: {data_directory: /data/ashlar, check_fstab: false}\n")
+        self.drop_in("ReadWritePaths=/data/ashlar\n")
+        self.keeps_its_data_in("/data/ashlar")
+
+    def test_a_reload_does_not_wait_for_a_future_volume(self):
+        self.steps("/data/ashlar")
+        self.configure("node: {data_directory: /data/ashlar}\n")
+        self.start()
+        self.addCleanup(self.machine.write, "/etc/fstab", "")
+        self.machine.write("/etc/fstab", "/dev/sdb /data ext4 noauto 0 0\n")
+        self.assertEqual(self.machine("timeout", "30", "systemctl", "reload", "ashlard").returncode, 0, self.service_status())
+
+    def test_a_node_below_a_new_default_directory_keeps_its_audit_file_when_its_user_changes(self):
+        self.lay("true")
+        self.configure("node: {data_directory: /var/lib/ashlar/data}\nsecurity: {audit_file: /var/lib/ashlar/data/audit.log}\n")
+        self.keeps_its_data_in("/var/lib/ashlar/data")
+        self.assertEqual(self.ashlar("table", "create", "audited").returncode, 0)
+        self.machine("systemctl", "stop", "ashlard")
+        self.drop_in("User=daemon\n")
+        self.start()
+        self.assertEqual(self.machine("stat", "-c", "%U", "/var/lib/ashlar/data/audit.log").stdout, "daemon\n")
+        self.assertEqual(self.ashlar("get", "k").stdout, "v")
 
     def test_machine_setup_creates_the_directory_of_a_node_on_another_disk(self):
         self.lay("true")
         self.addCleanup(self.machine, "rm", "-rf", "/etc/ashlar/nodes", "/etc/systemd/system/ashlard@.service.d")
         self.addCleanup(self.machine, "systemctl", "disable", "--now", "ashlar.target", "ashlard@2")
         self.machine.write("/etc/systemd/system/ashlard@.service.d/test.conf", "[Service]\nReadWritePaths=/data\n")
-        self.assertEqual(self.machine("ashlar", "machine", "setup", "--nodes", "2", "--directory", "/data").returncode, 0)
-        self.assertEqual(self.machine("systemctl", "start", "ashlard@2").returncode, 0)
-        self.assertEqual(self.machine("stat", "-c", "%U", "/data", "/data/node-2/ledger").stdout, "root\nashlar\n")
+        setup = "ashlar", "machine", "setup", "--nodes", "2"
+        self.machine.write("/etc/fstab", "/dev/sdb /data ext4 noauto 0 0\n")
+        done = self.machine(*setup, "--directory", "/data")
+        self.machine.write("/etc/fstab", "")
+        self.assertIn("at /data, which is not mounted", done.stderr)
+        self.assertEqual(self.machine("ls", "/data").stdout, "")
+        for words in ["--directory", "/data"], []:  # The second run follows the replacement of the disk.
+            self.assertEqual(self.machine(*setup, *words).returncode, 0)
+            self.assertEqual(self.machine("systemctl", "start", "ashlard@2").returncode, 0)
+            self.assertEqual(self.machine("stat", "-c", "%U", "/data", "/data/node-2/ledger").stdout, "root\nashlar\n")
+            self.machine("sh", "-c", "systemctl stop ashlard@2; rm -r /data/node-2")
 
     def steps(self, directory):
         """Follows the manual's steps for using this data directory: runs the command that creates it, and adds the lines to the unit."""

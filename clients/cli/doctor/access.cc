@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "host/files/node_file_names.h"
+#include "host/files/volumes.h"
 
 namespace ashlar::cli::doctor {
 namespace {
@@ -23,19 +24,13 @@ bool is_below_any(const std::string& path, std::initializer_list<const char*> di
     return std::ranges::any_of(directories, [&](const char* one) { return is_below(path, one); });
 }
 
-std::string without_links(const files::path& path) {
-    std::error_code unknown;
-    const files::path real = files::weakly_canonical(path, unknown);
-    return unknown ? path.string() : real.string();
-}
-
 /// Whether `path` is under one of the paths that a systemd unit property lists. A listed path may begin with `-`, which
 /// marks it as optional. In BindPaths=, it may be followed by :DESTINATION:OPTIONS.
 bool is_opened(const std::string& path, const std::string& property) {
     std::istringstream words(property);
     for (std::string word; words >> word;) {
         word.erase(0, word.find_first_not_of("-+"));
-        if (is_below(path, without_links(word.substr(0, word.find(':'))))) return true;
+        if (is_below(path, host::real_path(word.substr(0, word.find(':'))))) return true;
     }
     return false;
 }
@@ -89,6 +84,15 @@ std::string install_command(const std::string& data, const std::string& user) {
     return "sudo install -d -o " + user + " -g " + user + " -m 700 " + data;
 }
 
+/// Returns the remedy for an existing directory that the node may not use. A shared one must keep its owner.
+std::string access_remedy(const std::string& data, const std::string& user) {
+    if (!host::is_shared_directory(data)) return install_command(data, user);
+    const std::string below = files::path(data) / "ashlar";
+    return "the directory holds other files, so set node.data_directory to " + below +
+           (host::has_ledger(data) ? " and move the node's files there" : "") +
+           ". To create it: " + install_command(below, user);
+}
+
 }  // namespace
 
 std::optional<Barrier> barrier_to(const std::string& directory, const Service& service) {
@@ -105,7 +109,7 @@ std::optional<Barrier> barrier_to(const std::string& directory, const Service& s
     if (!is_closed || is_opened(directory, service.property("ReadWritePaths"))) return std::nullopt;
     std::istringstream made(service.property("StateDirectory"));
     for (std::string one; made >> one;)
-        if (is_below(directory, without_links("/var/lib/" + one))) return std::nullopt;
+        if (is_below(directory, host::real_path("/var/lib/" + one))) return std::nullopt;
     return Barrier{"the service is not allowed to write there (ProtectSystem=" + system + ")",
                    "ReadWritePaths=" + directory};
 }
@@ -113,15 +117,19 @@ std::optional<Barrier> barrier_to(const std::string& directory, const Service& s
 Check check_data_directory(const NodeSettings& settings, const Service& service) {
     const std::string& data = settings.text("node.data_directory");
     const std::string user = user_name(service.user);
+    if (const auto missing = settings.number("node.check_fstab") != 0 ? host::missing_volume(data) : std::nullopt)
+        return bad(missing->finding, missing->remedy);
     std::error_code unknown;
     const files::path above = files::path(data).parent_path();
-    // systemd creates this directory at each start.
-    const bool is_made = service.is_installed && data == "/var/lib/ashlar";
+    // The service prepares this directory at each start, unless it is a link.
+    const files::path standard = "/var/lib/ashlar";
+    const bool is_made =
+        service.is_installed && (data == standard || above == standard) && !files::is_symlink(standard, unknown);
     const bool is_there = files::is_directory(data, unknown);
     if (!is_there && files::is_symlink(data, unknown) && !files::exists(data, unknown))
         return bad(
             data + " is a symbolic link to " + files::read_symlink(data, unknown).string() + ", which does not exist",
-            "mount the disk that holds it, or run: " + install_command(without_links(data), user));
+            "mount the disk that holds it, or run: " + install_command(host::real_path(data), user));
     if (!is_there && !is_made && !files::is_directory(above, unknown))
         return bad(above.string() + " does not exist, and the node does not create the parent directories of " + data,
                    install_command(data, user));
@@ -129,15 +137,16 @@ Check check_data_directory(const NodeSettings& settings, const Service& service)
     if (!is_there && !is_made && ::stat(above.c_str(), &facts) == 0 && !may(service, facts, write | enter))
         return bad(user + " is not allowed to create " + data, install_command(data, user));
     for (const std::string& one : {data, data + "/engine"})
-        if (const auto barrier = barrier_to(without_links(one), service))
-            return bad(without_links(one) + ": " + barrier->why,
+        if (const auto barrier = barrier_to(host::real_path(one), service))
+            return bad(host::real_path(one) + ": " + barrier->why,
                        "run sudo systemctl edit ashlard, add the lines [Service], " + barrier->lines +
                            ", then restart the service");
     if (!is_there) return {"data directory", data + " will be created when the node first starts"};
     if (::access(data.c_str(), R_OK | X_OK) != 0)
         return {"data directory", "only root can read " + data + ": run this command as root"};
     if (::stat(data.c_str(), &facts) != 0 || !may(service, facts, read | write | enter))
-        return bad(user + " cannot access " + data, install_command(data, user));
+        return bad(user + " cannot access " + data,
+                   is_made && data == standard ? install_command(data, user) : access_remedy(data, user));
     if (const std::string found = unusable(service, data); !found.empty()) {
         const files::path entry = data / *files::path(found).lexically_relative(data).begin();
         return bad(user + " cannot access " + found, "sudo chown -RH " + user + ": " + entry.string());

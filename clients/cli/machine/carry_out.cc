@@ -9,6 +9,7 @@
 
 #include "common/process.h"
 #include "common/sockets.h"
+#include "host/files/volumes.h"
 #include "keys/folder_files.h"
 #include "keys/key_folder.h"
 #include "kit/joined.h"
@@ -83,10 +84,19 @@ Result<Done> run_systemctl(std::vector<std::string> words) {
                   " failed: " + std::string(trimmed(printed.error)) + ". Fix the problem and run this command again");
 }
 
-/// Creates the data directory of a new node for the user of its unit, who may not be allowed to create it.
-Result<Done> make_data_directory(const NodeFile& node, const Installed& installed) {
+/// Creates the missing data directory of an additional node for the user of its unit, who may not be allowed to create
+/// it. Without the service, only the parent is created. That may be the directory of a first node that has not run yet.
+Result<Done> make_data_directory(const NodeFile& node, const Installed& installed, const MachineFiles& files) {
     const std::string& path = node.text(installed, "node.data_directory");
-    if (installed.nodes.contains(node.number) || is_there(path)) return Done{};
+    const bool checks_fstab = node.text(installed, "node.check_fstab") == "true";
+    if (const auto missing = checks_fstab ? host::missing_volume(path) : std::nullopt) {
+        // The failed disk of an existing node must not prevent changes to the other nodes.
+        if (installed.nodes.contains(node.number)) return Done{};
+        return failed(missing->message());
+    }
+    constexpr mode_t passable = 0711;
+    if (auto made = make_folder(FilePath(path).parent_path(), passable); !made) return made;
+    if (!is_of_service(files) || is_there(path)) return Done{};
     const Printed shown = run_program({"systemctl", "show", "--value", "--property=User", unit_of(node.number)});
     const std::string user(trimmed(shown.out));
     const Printed made = run_program({"install", "-d", "-m", "700", "-o", user.empty() ? "root" : user, path});
@@ -166,15 +176,9 @@ Result<Done> write_nodes(const MachinePlan& plan, const Installed& installed, co
         }
         for (const NodeFile& node : plan.nodes)
             if (auto good = check_node(files, node.number); !good) return good;
-        // Create the parent of each data directory, because a node creates only the directory itself. The parent may be
-        // the data directory of the first node, which may not have started yet.
-        constexpr mode_t passable = 0711;
         for (const NodeFile& node : plan.nodes) {
-            const FilePath above = FilePath(node.text(installed, "node.data_directory")).parent_path();
             if (node.number == 1) continue;
-            if (auto made = make_folder(above, passable); !made) return made;
-            if (!is_of_service(files)) continue;
-            if (auto made = make_data_directory(node, installed); !made) return made;
+            if (auto made = make_data_directory(node, installed, files); !made) return made;
         }
         return Done{};
     };

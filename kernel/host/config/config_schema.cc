@@ -48,6 +48,9 @@ constexpr std::array node{
     SettingSpec{"data_directory", text, "/var/lib/ashlar", 0, 0, nullptr,
                 "Absolute path of the directory for all data of this node. Nodes cannot share a directory. It is "
                 "created if its parent exists."},
+    SettingSpec{"check_fstab", boolean, "true", 0, 0, nullptr,
+                "Whether the node refuses to start while /etc/fstab lists a file system for its data directory that is "
+                "not mounted. Turn it off if that file does not describe this system, as in a chroot."},
     SettingSpec{"datacentre", text, "dc1", 0, 0, nullptr, "Data centre of this node, used for replica placement."},
     SettingSpec{"rack", text, "rack1", 0, 0, nullptr, "Rack of this node. Replicas are spread across racks."},
     SettingSpec{"machine", text, "", 0, 0, nullptr,

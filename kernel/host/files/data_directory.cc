@@ -1,18 +1,17 @@
 #include "host/files/data_directory.h"
 
 #include <fcntl.h>
-#include <mntent.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdlib>
-#include <filesystem>
-#include <optional>
 #include <system_error>
 
+#include "host/files/node_file_names.h"
 #include "host/files/posix_file.h"
+#include "host/files/volumes.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -43,75 +42,54 @@ std::string steps_to(const std::string& directory) {
                      is_home ? "ProtectHome=tmpfs and BindPaths=" : "ReadWritePaths=", directory);
 }
 
-/// Returns the path with symbolic links resolved, as far as the path exists.
-std::string real_path(const std::string& path) {
-    std::error_code unknown;
-    const auto target = std::filesystem::read_symlink(path, unknown);
-    const auto real = std::filesystem::weakly_canonical(
-        unknown ? std::filesystem::path(path) : std::filesystem::path(path).parent_path() / target, unknown);
-    return unknown ? path : real.string();
+/// Returns instructions for a data directory that the node may not use. A shared one must keep its owner.
+std::string steps_to_data(const std::string& path) {
+    const std::string real = real_path(path);
+    if (!is_shared_directory(real))
+        return "The node needs a directory of its own, so use a subdirectory if this one holds other files. To let the "
+               "node use it: " +
+               steps_to(real);
+    return kit::text("The directory holds other files, so set node.data_directory to ", real, "/ashlar",
+                     has_ledger(real) ? " and move the node's files there" : "",
+                     ". To create it: ", steps_to(real + "/ashlar"));
 }
 
-/// Returns the longest mount point in a table of mounts that contains `path`, or nothing if the table is unreadable.
-/// The mount points are compared only as text, because examining an unrelated network file system could hang.
-std::optional<std::string> mount_point_of(const std::string& path, const std::string& table) {
-    FILE* const file = ::setmntent(table.c_str(), "re");
-    if (file == nullptr) return std::nullopt;
-    std::string longest = "/";
-    while (const mntent* entry = ::getmntent(file)) {
-        const std::string point = (std::filesystem::path(entry->mnt_dir) / "").lexically_normal();
-        if (point.size() > longest.size() && (path + "/").starts_with(point)) longest = point;
-    }
-    ::endmntent(file);
-    return longest;
-}
-
-/// Builds the error for a failed call, with instructions if the directory is missing or the node may not use it.
-Error refused(const char* act, const std::string& path, int error_number) {
+/// Builds the error for a failed call, with `steps` if the directory is missing or the node may not use it.
+Error refused(const char* act, const std::string& path, int error_number, const std::string& steps) {
     Error out = disk_error(act, path, error_number);
     if (error_number == ENOENT || error_number == EACCES || error_number == EROFS)
         out.detail = kit::text("cannot ", act, " ", path, ": ", std::generic_category().message(error_number),
-                               ". If it belongs on a volume that is not mounted, mount that. The node needs a "
-                               "directory of its own. To let the node use it: ",
-                               steps_to(real_path(path)));
+                               ". If it belongs on a volume that is not mounted, mount that. ", steps);
     return out;
 }
 
-Result<void> check_rights(const std::string& directory) {
-    if (::access(directory.c_str(), R_OK | W_OK | X_OK) == 0) return {};
-    return refused("use the directory", directory, errno);
+/// Returns 0 if the node has full access to a directory, and otherwise the error number.
+int access_error(const std::string& directory) {
+    return ::access(directory.c_str(), R_OK | W_OK | X_OK) == 0 ? 0 : errno;
 }
 
 }  // namespace
 
-Result<void> check_mounted(const std::string& path, const std::string& fstab, const std::string& mounts) {
-    for (const std::string& directory : {real_path(path), real_path(path + "/engine")}) {
-        const auto listed = mount_point_of(directory, fstab), mounted = mount_point_of(directory, mounts);
-        if (!listed || !mounted || listed->size() <= mounted->size()) continue;
-        return fail(
-            Code::unavailable,
-            kit::text(directory, " belongs on the file system at ", listed->substr(0, listed->size() - 1),
-                      ", which is not mounted. Mount it, or remove it from ", fstab, " if it is no longer used"));
-    }
-    return {};
-}
-
-Result<DataDirectory> DataDirectory::open(const std::string& path, std::size_t open_files) {
-    if (auto mounted = check_mounted(path); !mounted) return mounted.error();
-    if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return refused("create data directory", path, errno);
+Result<DataDirectory> DataDirectory::open(const std::string& path, std::size_t open_files, bool checks_fstab) {
+    if (const auto missing = checks_fstab ? missing_volume(path) : std::nullopt)
+        return fail(Code::unavailable, missing->message());
+    if (const int error = ::mkdir(path.c_str(), 0700) == 0 ? 0 : errno; error != 0 && error != EEXIST)
+        return refused("create data directory", path, error, steps_to_data(path));
     struct stat facts {};
     if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT)
         return fail(Code::not_found, kit::text("the data directory ", path,
                                                " is a dangling symbolic link: mount the disk that it points to, or ",
                                                steps_to(real_path(path))));
     if (S_ISDIR(facts.st_mode))
-        if (auto may = check_rights(path); !may) return may.error();
+        if (const int error = access_error(path)) return refused("use the directory", path, error, steps_to_data(path));
     auto lock = DirectoryLock::take(path);
     if (!lock) return lock.error();
     auto own = PosixDisk::on(path);
     if (!own) return own.error();
     if (auto made = (*own)->make_directory("engine"); !made) return made.error();
-    if (auto may = check_rights(path + "/engine"); !may) return may.error();
+    if (const int error = access_error(path + "/engine"))
+        return refused("use the directory", path + "/engine", error,
+                       "To let the node use it: " + steps_to(real_path(path + "/engine")));
     if (auto synced = (*own)->sync_directory(""); !synced) return synced.error();
     auto engine_lock = DirectoryLock::take_itself(path + "/engine");
     if (!engine_lock) return engine_lock.error();

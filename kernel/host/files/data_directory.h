@@ -21,13 +21,9 @@ struct DataDirectory {
     std::unique_ptr<PosixDisk> own;
     std::unique_ptr<PosixDisk> engine;
 
-    /// Opens and locks the directory. At most `open_files` of the engine's files are kept open for reading.
-    static Result<DataDirectory> open(const std::string& path, std::size_t open_files);
+    /// Opens and locks the directory. At most `open_files` of the engine's files are kept open for reading. With
+    /// `checks_fstab`, it fails with `unavailable` if a volume is missing (volumes.h).
+    static Result<DataDirectory> open(const std::string& path, std::size_t open_files, bool checks_fstab = false);
 };
-
-/// Fails with `unavailable` if the data directory or its `engine/` belongs on a file system that `fstab` lists and that
-/// is not among `mounts`. What a node wrote there would be hidden as soon as the file system is mounted.
-Result<void> check_mounted(const std::string& path, const std::string& fstab = "/etc/fstab",
-                           const std::string& mounts = "/proc/self/mounts");
 
 }  // namespace ashlar::host

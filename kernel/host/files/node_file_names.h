@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
+#include <string>
 #include <string_view>
 
 namespace ashlar::host {
@@ -14,6 +16,25 @@ inline bool is_node_file(std::string_view name) {
         "engine", "feed",      "ledger",    "ledger.new",    "ledger.spare",      "lock", "placement", "placement.new",
         "trees",  "trees.new", "watermark", "watermark.new", "watermark.outdated"};
     return std::ranges::find(names, name) != names.end();
+}
+
+/// Whether a directory holds a node's data. Names such as `engine` and `feed` prove nothing, because others use them
+/// too.
+inline bool has_ledger(const std::string& directory) {
+    std::error_code unknown;
+    return std::filesystem::is_regular_file(std::filesystem::symlink_status(directory + "/ledger", unknown));
+}
+
+/// Whether something other than Ashlar uses a data directory too. Returns false if the directory cannot be listed.
+inline bool is_shared_directory(const std::string& directory) {
+    const bool has_data = has_ledger(directory);
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+        const std::string name = at->path().filename();
+        const bool is_own = has_data ? is_node_file(name) : name == "engine" || name == "lock";
+        if (!is_own && name != "lost+found" && !name.starts_with("node-")) return true;
+    }
+    return false;
 }
 
 }  // namespace ashlar::host

@@ -9,6 +9,7 @@
 #include "host/config/setting_value.h"
 #include "host/files/posix_disk.h"
 #include "host/files/read_only_disk.h"
+#include "host/files/volumes.h"
 #include "host/startup/advertised.h"
 #include "host/startup/placement_check.h"
 #include "host/startup/unused_node.h"
@@ -143,7 +144,10 @@ Result<void> check_data(const Setup& setup, PluginSet& plugins, std::vector<std:
         return fail(Code::invalid_request,
                     setup.config.complaint("node.data_directory", path + " is a file, not a directory"));
     const auto above = std::filesystem::path(path).parent_path();
-    if (kind == std::filesystem::file_type::not_found && !std::filesystem::is_directory(above, unknown))
+    if (const auto missing = setup.config.number("node.check_fstab") != 0 ? missing_volume(path) : std::nullopt)
+        warnings.push_back(
+            setup.config.complaint("node.data_directory", "the node cannot start, because " + missing->message()));
+    else if (kind == std::filesystem::file_type::not_found && !std::filesystem::is_directory(above, unknown))
         warnings.push_back(setup.config.complaint(
             "node.data_directory",
             kit::text("the node would fail to start on this machine: ", above.string(), " does not exist")));

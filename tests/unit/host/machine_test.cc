@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "host/files/data_directory.h"
+#include "host/files/volumes.h"
 #include "host/log/console_line.h"
 #include "host/log/console_log.h"
 #include "host/log/log_writer.h"
@@ -77,7 +78,7 @@ TEST(DataDirectory, OnlyTheInnermostFileSystemOfTheDirectoryMustBeMounted) {
     const auto is_mounted = [&](const std::string& path, const std::string& listed, const std::string& mounted) {
         std::ofstream(scratch / "fstab") << "# A comment\n/dev/sda2 none swap sw 0 0\n" << listed;
         std::ofstream(scratch / "mounts") << "/dev/sda1 / ext4 rw 0 0\n" << mounted;
-        return check_mounted(path, scratch / "fstab", scratch / "mounts").has_value();
+        return !missing_volume(path, scratch / "mounts", scratch / "fstab");
     };
     const std::string outer = "/dev/sdb /my\\040disk/ xfs nofail\n", inner = "/dev/sdc /my\\040disk/a xfs rw 0 0\n";
     EXPECT_FALSE(is_mounted("/my disk", outer, ""));
@@ -86,7 +87,43 @@ TEST(DataDirectory, OnlyTheInnermostFileSystemOfTheDirectoryMustBeMounted) {
     EXPECT_TRUE(is_mounted("/my disk/a", outer, outer));
     EXPECT_TRUE(is_mounted("/my disk/a", outer + inner, inner));
     EXPECT_TRUE(is_mounted("/my disk/ab", outer + inner, outer));
-    EXPECT_TRUE(check_mounted("/my disk", scratch / "no fstab", scratch / "mounts").has_value());
+    EXPECT_FALSE(missing_volume("/my disk", scratch / "mounts", scratch / "no fstab"));
+}
+
+TEST(DataDirectory, AMissingVolumeIsFoundThroughSymbolicLinks) {
+    Scratch scratch;
+    const auto is_missing = [&](const std::string& path, const std::string& listed, const std::string& mounted) {
+        std::ofstream(scratch / "fstab") << "/dev/sdb " << scratch / listed << " xfs nofail\n";
+        std::ofstream(scratch / "mounts")
+            << "/dev/sda / ext4 rw\n/dev/sdb " << real_path(scratch / mounted) << " xfs rw\n";
+        return missing_volume(scratch / path, scratch / "mounts", scratch / "fstab").has_value();
+    };
+    std::filesystem::create_directories(scratch / "var/mnt/disk");
+    std::filesystem::create_symlink("var/mnt", scratch / "mnt");
+    std::filesystem::create_symlink(scratch / "mnt/disk", scratch / "link");
+    std::filesystem::create_symlink("var/../mnt/disk/absent", scratch / "dangling");
+    std::filesystem::create_symlink(scratch / "elsewhere", scratch / "var/mnt/disk/out");
+    for (const char* listed : {"mnt/disk", "var/mnt/disk", "link"})
+        for (const char* path : {"mnt/disk/a", "var/mnt/disk", "link", "dangling/", "dangling/a", "link/out"}) {
+            EXPECT_TRUE(is_missing(path, listed, "other")) << path << " on " << listed;
+            EXPECT_FALSE(is_missing(path, listed, "var/mnt/disk")) << path << " on " << listed;
+        }
+    std::filesystem::create_symlink("loop", scratch / "loop");
+    EXPECT_FALSE(is_missing("loop", "link", "other"));
+}
+
+TEST(DataDirectory, TheOperatorIsWarnedIfMountingAVolumeWouldHideData) {
+    Scratch scratch;
+    std::filesystem::create_directory(scratch / "data");
+    std::ofstream(scratch / "fstab") << "/dev/sdb " << scratch / "data"
+                                     << " xfs nofail\n";
+    std::ofstream(scratch / "mounts") << "/dev/sda / ext4 rw\n";
+    const auto message = [&] {
+        return missing_volume(scratch / "data", scratch / "mounts", scratch / "fstab").value().message();
+    };
+    EXPECT_NE(message().find("not mounted: mount it"), std::string::npos);
+    std::ofstream(scratch / "data/ledger") << "text";
+    EXPECT_NE(message().find("mounting would hide that data"), std::string::npos);
 }
 
 /// A pipe with the smallest buffer.

@@ -49,12 +49,15 @@ TEST_F(GiveToUserTest, TheStandardDirectoryIsCreatedAndTheFilesOfTheNodeChangeOw
     EXPECT_EQ(owner(other), 0U) << "what the node has laid there leads to nothing of others";
 }
 
-TEST_F(GiveToUserTest, TheDataDirectoryMayBeASymbolicLinkUnlessTheLinkIsDangling) {
+TEST_F(GiveToUserTest, TheTargetOfALinkIsTreatedLikeAnyOtherDirectory) {
     std::filesystem::create_directory(root_ / "disk");
     std::filesystem::create_directory_symlink(root_ / "disk", root_ / "data");
     ASSERT_TRUE(give_directory(root_ / "data", root_ / "data", node));
+    EXPECT_EQ(owner(root_ / "disk"), 0U) << "it may be a mount point without its volume";
+    file(root_ / "disk/ledger", 0600);
+    ASSERT_TRUE(give_directory(root_ / "data", root_ / "data", node));
     EXPECT_EQ(owner(root_ / "disk"), node);
-    std::filesystem::remove(root_ / "disk");
+    std::filesystem::remove_all(root_ / "disk");
     EXPECT_TRUE(give_directory(root_ / "data", root_ / "data", node));
     EXPECT_FALSE(std::filesystem::exists(root_ / "disk"));
 }
@@ -84,6 +87,51 @@ TEST_F(GiveToUserTest, ASharedDirectoryAndTheFilesOfOthersKeepTheirOwner) {
         EXPECT_EQ(owner(shared + "/postgres"), 0U);
         EXPECT_EQ(owner(shared), 0U);
     }
+}
+
+TEST_F(GiveToUserTest, ADirectoryNamedLedgerIsNotTheDataOfANode) {
+    const std::string data = root_ / "data";
+    for (const char* name : {"/ledger", "/feed"}) std::filesystem::create_directories(data + name);
+    ASSERT_TRUE(give_directory(data, root_ / "standard", node));
+    for (const char* name : {"", "/ledger", "/feed"}) EXPECT_EQ(owner(data + name), 0U) << name;
+}
+
+TEST_F(GiveToUserTest, TheStandardDirectoryIsPreparedForANodeBelowItUnlessAnotherNodeUsesIt) {
+    const std::string standard = root_ / "standard";
+    ASSERT_TRUE(give_directory(standard + "/node-2", standard, node));
+    EXPECT_EQ(owner(standard), node);
+    file(standard + "/ledger", 0600);
+    ASSERT_TRUE(give_directory(standard + "/node-2", standard, node + 1));
+    EXPECT_EQ(owner(standard), node);
+}
+
+TEST_F(GiveToUserTest, ADirectoryWithOtherFilesChangesOwnerIfItBelongsToTheOwnerOfTheLedger) {
+    const std::string data = root_ / "data";
+    std::filesystem::create_directory(data);
+    file(data + "/ledger", 0600);
+    ASSERT_TRUE(give_directory(data, root_ / "standard", node));
+    file(data + "/notes", 0600);
+    ASSERT_TRUE(give_directory(data, root_ / "standard", node + 1));
+    EXPECT_EQ(owner(data), node + 1);
+    EXPECT_EQ(owner(data + "/ledger"), node + 1);
+    EXPECT_EQ(owner(data + "/notes"), 0U);
+}
+
+TEST_F(GiveToUserTest, AFileBelowTheDataDirectoryChangesOwnerUnlessALinkLeadsToIt) {
+    const std::string data = root_ / "data";
+    std::filesystem::create_directories(data + "/logs");
+    const std::string audit = file(data + "/logs/audit", 0600), other = file(root_ / "other", 0600);
+    std::filesystem::create_symlink(other, data + "/link");
+    std::filesystem::create_symlink(root_.path(), data + "/above");
+    for (const std::string& path :
+         {audit, other, data + "/link", data + "/above/other", data + "/../other", std::string()})
+        EXPECT_TRUE(give_file(path, data, node)) << path;
+    EXPECT_EQ(owner(audit), node);
+    EXPECT_EQ(owner(other), 0U);
+    EXPECT_EQ(owner(data + "/logs"), 0U);
+    ASSERT_EQ(::chown((data + "/logs").c_str(), node, 0), 0);
+    ASSERT_TRUE(give_file(audit, data, node + 1));
+    EXPECT_EQ(owner(data + "/logs"), node + 1);
 }
 
 TEST_F(GiveToUserTest, OnlyPrivateFilesInsideTheGivenDirectoryChangeOwner) {
