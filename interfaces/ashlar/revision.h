@@ -13,7 +13,7 @@ inline constexpr std::uint32_t partitioner = 6;
 inline constexpr std::uint32_t replicator = 6;
 inline constexpr std::uint32_t failure_detector = 5;
 inline constexpr std::uint32_t conflict_resolver = 7;
-inline constexpr std::uint32_t storage_engine = 7;
+inline constexpr std::uint32_t storage_engine = 8;
 
 }  // namespace ashlar::revision
 

@@ -42,6 +42,9 @@ public:
     std::unique_ptr<Cursor> scan_now(const ScanRange& range) noexcept override { return engine_.scan_now(range); }
     void health(EngineHealth& out) const noexcept override { engine_.health(out); }
     TableId table_of(const BadBlock& bad) const noexcept override { return engine_.table_of(bad); }
+    std::unique_ptr<BulkLoad> load(TableId table, TokenRange tokens) noexcept override {
+        return engine_.load(table, tokens);
+    }
 
 protected:
     StorageEngine& engine_;

@@ -63,6 +63,8 @@ struct WriteRequest {
     Sync sync = Sync::always;  ///< Never Sync::table_default.
     NodeId absent;             ///< If set, the receiver stores the entry as a hint for this replica.
     Duration left{0};
+    /// Since protocol 19: the receiver is a future replica of the key, and does not respond.
+    bool is_early_copy = false;
 };
 struct WriteResponse {
     Ref ref;

@@ -62,6 +62,7 @@ void fields(Io& io, M& m, const WriteRequest*) {
     io.mode(m.sync);
     io.word(m.absent.value);
     io.span(m.left);
+    if (io.speaks(protocol_of_early_writes)) io.flag(m.is_early_copy);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const WriteResponse*) {
@@ -268,6 +269,7 @@ void roster_fields(Io& io, E& e) {
     io.u32(e.resources.slowdown_percent);
     io.u32(e.resources.memory_milli);
     io.flag(e.resources.has_hot_writes);
+    if (io.speaks(protocol_of_early_writes)) io.number(e.received_bytes_per_second);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const GossipDelta*) {

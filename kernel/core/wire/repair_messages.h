@@ -57,6 +57,11 @@ struct HashResponse {
     std::uint32_t load_milli = 0;
     std::uint8_t slice_bits = 0;  ///< As requested. If not 0, `tokens` holds slices instead of tokens.
 };
+/// A list of entries in its wire encoding, compressed as one LZ4 block.
+struct CompressedLines {
+    View block;                       ///< Empty if the entries are not compressed.
+    std::uint32_t decoded_bytes = 0;  ///< The size of the encoding before compression.
+};
 /// Asks for the entries of these token ranges in the engine's order, as many as fit into one message.
 struct FetchRequest {
     Ref ref;
@@ -70,6 +75,7 @@ struct FetchRequest {
     View after_key;
     std::uint32_t entries_max = 0;
     KeySlices only = {};
+    bool may_compress = false;  ///< Since protocol 19: the response may hold `compressed` instead of `lines`.
 };
 struct FetchResponse {
     Ref ref;
@@ -80,6 +86,7 @@ struct FetchResponse {
     View through_key;
     std::uint32_t too_large = 0;  ///< The number of entries that were left out because they exceed a frame.
     std::uint32_t load_milli = 0;
+    CompressedLines compressed = {};  ///< Since protocol 19.
 };
 /// Entries that the receiver merges with its own. It acknowledges them once they are synced.
 struct PushEntries {

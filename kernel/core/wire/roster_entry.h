@@ -12,9 +12,11 @@ namespace ashlar::wire {
 /// The oldest and the newest protocol of this build, which cover the releases from 0.15.0 on. Two nodes use the newest
 /// protocol that both know. Greetings and gossip can be read in older protocols too (codec.h).
 inline constexpr std::uint8_t protocol_min = 17;
-inline constexpr std::uint8_t protocol_max = 18;
+inline constexpr std::uint8_t protocol_max = 19;
 /// Errors have a reason, and replicas say whether they may have seen an earlier attempt of a write.
 inline constexpr std::uint8_t protocol_of_reasons = 18;
+/// Future replicas accept copies of new writes, and pages of entries may be compressed.
+inline constexpr std::uint8_t protocol_of_early_writes = 19;
 
 /// How much room a node's disk has.
 enum class DiskRoom : std::uint8_t {
@@ -165,6 +167,9 @@ struct RosterEntry {
     std::uint32_t alarms = 0;              ///< A set of Alarm bits.
     // Since protocol 18.
     ResourceUse resources;
+    // Since protocol 19.
+    /// The rate at which the node last received data during rebalancing or a rebuild, or 0 if it has measured none.
+    std::uint64_t received_bytes_per_second = 0;
 
     bool has(Alarm alarm) const { return (alarms & static_cast<std::uint32_t>(alarm)) != 0; }
     /// Distinguishes a disk without any free space from a storage engine that does not report the figure.

@@ -28,6 +28,9 @@ public:
     TableId table_of(const BadBlock& bad) const noexcept override {
         return revision_ >= 7 ? engine_.table_of(bad) : TableId{};
     }
+    std::unique_ptr<BulkLoad> load(TableId table, TokenRange tokens) noexcept override {
+        return revision_ >= 8 ? engine_.load(table, tokens) : nullptr;
+    }
 
 private:
     std::uint32_t revision_;
