@@ -232,10 +232,10 @@ void PlanPhase::make_version(const port::Turn& turn, Operation& op, tables::Serv
     kit::invariant(op.retry.verdict == RetryVerdict::is_new, "a write creates a version only if it is judged new");
     const Result<Dot> dot = versions_.take_dot(op, table);
     if (!dot) {
-        // If a full disk keeps this node from reserving more counters, another replica takes the write.
-        const bool is_full =
-            dot.error().code == Code::overloaded && !context_.health.takes_writes(context_.catalogue.self());
-        if (is_full && next_.forwarder.forward_after_own_failure(turn, op, Code::no_space)) return;
+        // Another replica takes the write, unless this node is merely slow to reserve more counters.
+        const Code why = dot.error().code;
+        const bool is_slow = why == Code::overloaded && context_.health.takes_writes(context_.catalogue.self());
+        if (!is_slow && next_.forwarder.forward_after_own_failure(turn, op, why)) return;
         return lifecycle_.refuse(turn, op.id, dot.error());
     }
     Bytes entry;
