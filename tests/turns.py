@@ -1,27 +1,23 @@
 #!/usr/bin/env python3
-"""Lists the extended checks that are due, in the order in which tools/test runs them.
+"""Lists the extended checks in the order in which tools/test runs them.
 
     tests/turns.py                print each check's name and how many minutes it takes with an empty compiler cache
     tests/turns.py --all          also list the checks that run only on request and before a release
     tests/turns.py --check        list only the checks that tools/test --check runs
-    tests/turns.py --done NAME    record that the check passed with the current sources
 
-Checks that the latest changes affect come first, and the others follow in rotation. A check is not due if it has passed with the same
-sources in any clone on this machine. The latest changes are those since the commit ASHLAR_GREEN or, if that variable is not set,
-since the last commit that is at least 12 hours older than HEAD.
+Checks that the latest changes affect come first, and the others follow in rotation. The latest changes are those since the commit
+ASHLAR_GREEN or, if that variable is not set, since the last commit that is at least 12 hours older than HEAD.
 
-tools/test --check runs the first check that is due. It also runs `mixed` if the latest changes touch the bytes that nodes exchange,
+tools/test --check runs the first check. It also runs `mixed` if the latest changes touch the bytes that nodes exchange,
 or if the latest changes cannot be determined.
 """
 import os
+import pathlib
 import signal
 import subprocess
 import sys
-from collections.abc import Callable
 
-import passed
-
-ROOT = passed.ROOT
+ROOT = pathlib.Path(__file__).resolve().parent.parent
 PURE = ["interfaces", "plugins", "tests/contract", "tests/sim/faulty_disk.cc"]
 KERNEL = ["kernel/core", "kernel/features", "server/planning", "server/inspect", "server/backup", "server/quota", "server/slow_log", "server/mirrors",
           "server/modules", "interfaces", "plugins"]
@@ -57,18 +53,12 @@ SHARES = {
     "packages": (6, ["packaging", "clients/cpp", "server/main", "tools/package", "tests/process/cases_packages.py"]),
     "lint": (4, ["kernel", "server", "clients", "plugins", "interfaces"]),
 }
-# These checks take too long for CI's rotation, or their results do not depend on the sources alone. They are always due.
+# These checks take too long for CI's rotation, or their results do not depend on the sources alone.
 ON_REQUEST = {"seeds": 25, "frameworks": 8, "arm64": 40}
 
 
 def git(*words: str) -> str:
     return subprocess.run(["git", "-C", str(ROOT), *words], capture_output=True, text=True, check=False).stdout
-
-
-def key(name: str) -> str:
-    """Returns the cache key of a check, computed from the working tree, including uncommitted changes."""
-    tracked = git("ls-files", "--cached", "--others", "--exclude-standard", "meson.build", *SHARES[name][1]).splitlines()
-    return passed.key_of("share", name, *(passed.tree_bytes(ROOT / one) for one in sorted(set(tracked)) if (ROOT / one).is_file()))
 
 
 def touched() -> list[str] | None:
@@ -86,12 +76,11 @@ def defines_exchanged_bytes(path: str) -> bool:
     return path.startswith(EXCHANGED) or path.startswith(("kernel/", "server/")) and path.endswith(MODULE_MESSAGES)
 
 
-def due(changed: list[str] | None, commits: int, has_passed: Callable[[str], bool]) -> list[str]:
-    """Returns the checks that have not passed with these sources. The number of commits decides where the rotation begins."""
+def due(changed: list[str] | None, commits: int) -> list[str]:
+    """Returns the checks, beginning with those that the changes affect. The number of commits decides where the rotation begins."""
     names = list(SHARES)
     hits = {name: any(one.startswith(tuple(SHARES[name][1])) for one in changed or ()) for name in names}
-    ordered = sorted(names, key=lambda one: (not hits[one], (names.index(one) - commits) % len(names)))
-    return [name for name in ordered if not has_passed(name)]
+    return sorted(names, key=lambda one: (not hits[one], (names.index(one) - commits) % len(names)))
 
 
 def chosen(changed: list[str] | None, due_checks: list[str]) -> list[str]:
@@ -102,10 +91,8 @@ def chosen(changed: list[str] | None, due_checks: list[str]) -> list[str]:
 
 def main() -> None:
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # End quietly if the reader closes the pipe, as `head` does.
-    if sys.argv[1:2] == ["--done"]:
-        return None if sys.argv[2] in ON_REQUEST else passed.remember(key(sys.argv[2]))
     changed = touched()
-    names = due(changed, int(git("rev-list", "--count", "HEAD") or 0), lambda name: passed.known(key(name)))
+    names = due(changed, int(git("rev-list", "--count", "HEAD") or 0))
     for name in chosen(changed, names) if sys.argv[1:] == ["--check"] else names:
         print(name, SHARES[name][0])
     if sys.argv[1:] == ["--all"]:

@@ -51,11 +51,11 @@ class Hanging(unittest.TestCase):
 
 class ProcessRunner(unittest.TestCase):
     def setUp(self) -> None:
-        """Creates a copy of the runner with the cases above, a dummy build directory, and an empty cache of passed tests."""
+        """Creates a copy of the runner with the cases above, and a dummy build directory."""
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.folder = self.root / "tests/process"
         self.folder.mkdir(parents=True)
-        for name in ("passed.py", "process/run.py", "process/harness.py"):
+        for name in ("outcome.py", "process/run.py", "process/harness.py"):
             shutil.copy(TESTS / name, self.root / "tests" / name)
         (self.folder / "cases_tea.py").write_text(CASES)
         (self.root / "build/plugins").mkdir(parents=True)
@@ -65,14 +65,13 @@ class ProcessRunner(unittest.TestCase):
 
     def run_cases(self, *options: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([sys.executable, self.folder / "run.py", "--build", self.root / "build", *options], capture_output=True,
-                              text=True, check=False, env={**os.environ, "ASHLAR_PASSED": str(self.root / "cache")})
+                              text=True, check=False)
 
     def test_a_case_that_would_pass_on_its_second_try_fails_the_run(self) -> None:
         for options, verdict in ((["--jobs", "2"], r"1 passed, 1 failed, 0 skipped\n$"), (["--jobs", "1"], r"1 passed, 1 failed, 0 skipped\n$"),
                                  (["--jobs", "2", "--tap"], r"not ok \d - cases_tea.Flaky.test_fails_once")):
             with self.subTest(options):
                 (self.folder / "tries").write_text("")
-                shutil.rmtree(self.root / "cache", ignore_errors=True)
                 done = self.run_cases(*options)
                 self.assertEqual(done.returncode, 1, done.stderr)
                 self.assertRegex(done.stdout, verdict)
@@ -89,12 +88,9 @@ class ProcessRunner(unittest.TestCase):
         log = self.root / "build/meson-logs/failed/cases_tea.Flaky.test_fails_once/n1.log"
         self.assertEqual(log.read_text(), "what the node logged")
 
-    def test_a_later_run_skips_only_the_class_that_passed(self) -> None:
+    def test_a_later_run_runs_the_class_that_passed_again(self) -> None:
         self.run_cases("--jobs", "2")
-        done = self.run_cases("--jobs", "2", "--tap")
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertRegex(done.stdout, r"Steady.test_passes # SKIP passed before")
-        self.assertRegex(done.stdout, r"Flaky.test_fails_once\n")
+        self.assertRegex(self.run_cases("--jobs", "2").stdout, r"2 passed, 0 failed, 0 skipped\n$")
 
     def test_the_times_of_cases_and_classes_are_recorded(self) -> None:
         self.run_cases("--jobs", "2")
@@ -108,7 +104,7 @@ class ProcessRunner(unittest.TestCase):
         os.mkfifo(self.root / "pipe")
         temporary = self.root / "temporary"
         temporary.mkdir()
-        environment = {**os.environ, "ASHLAR_PASSED": "no", "PIPE": str(self.root / "pipe"), "TMPDIR": str(temporary)}
+        environment = {**os.environ, "PIPE": str(self.root / "pipe"), "TMPDIR": str(temporary)}
         with subprocess.Popen([sys.executable, self.folder / "run.py", "--build", self.root / "build", "--jobs", "2", "Hanging", "Steady"],
                               stderr=subprocess.DEVNULL, env=environment) as runner:
             with open(self.root / "pipe", encoding="utf-8") as pipe:

@@ -17,7 +17,6 @@ from trial import Program  # noqa: E402
 
 BUILD_TARGET = "daemons"  # tools/test NAME builds the C++ library and its test program first.
 PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_cpp")
-SOURCES = ("clients/cpp", "packaging/client")  # Listed so that tests/passed.py runs these cases again when the sources change.
 
 
 class WithProgram(unittest.TestCase):

@@ -15,7 +15,6 @@ from harness import ASHLAR, BUILD, PATIENCE_S, ROOT, Cli, Workspace, clean_envir
 BUILD_TARGET = "daemons"
 PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_java")
 JAR = PROGRAM + ".jar"
-SOURCES = ("clients/java/client/src", "clients/java/tests")  # Listed so that tests/passed.py runs these cases again when the sources change.
 
 
 @unittest.skipUnless(shutil.which("javac"), "there is no javac here: tools/setup languages installs it")

@@ -70,13 +70,6 @@ class Metrics(unittest.TestCase):
             return count(found, "ashlar_nodes", state="alive") + count(found, "ashlar_nodes", state="slow"), found["ashlar_ready", ""]
         wait_until("all nodes to be up", lambda: nodes() == (3, 1))
 
-    def test_promtool_accepts_the_metrics_and_the_rules(self):
-        need_prometheus()
-        page = ask(self.cluster.daemons[1].http_port, "/metrics")[2]
-        for words, given in ((["check", "metrics"], page), (["check", "rules", RULES], "")):
-            done = subprocess.run(["promtool", *words], input=given, capture_output=True, text=True)
-            self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
-
     def test_every_counter_is_described_and_every_metric_in_the_dashboard_and_rules_exists(self):
         cli = Cli(self.cluster.daemons[2])
         self.assertEqual(cli("table", "alter", "default", "--quota-bytes", "1GiB").returncode, 0)
@@ -91,6 +84,20 @@ class Metrics(unittest.TestCase):
                 used = set(re.findall(r"\b(?:ashlar|process)_[a-z_]+(?=\{|\[)", text.read()))
             self.assertGreater(len(used), 10)
             self.assertEqual(used - names, set(), path)
+
+
+class Promtool(unittest.TestCase):
+    def test_promtool_accepts_the_metrics_and_the_rules(self):
+        need_prometheus()
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        node = Cluster(workspace, 3, **QUICK).start().daemons[1]
+        for words in ("table", "alter", "default", "--quota-bytes", "1GiB"), ("table", "create", "copy", "--mirror-target"), ("put", "cup", "tea"):
+            self.assertEqual(Cli(node)(*words).returncode, 0)
+        wait_until("the metrics of quotas and mirrors", lambda: {"ashlar_table_quota_bytes", "ashlar_mirror_stopped"} <= {name for name, _ in metrics(node)})
+        for words, given in ((["check", "metrics"], ask(node.http_port, "/metrics")[2]), (["check", "rules", RULES], "")):
+            done = subprocess.run(["promtool", *words], input=given, capture_output=True, text=True)
+            self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
 
 
 def released_names(cluster):

@@ -10,13 +10,11 @@ import unittest
 
 from harness import PATIENCE_S, ROOT, wait_until
 
-SOURCES = ("tests/runner",)  # Listed so that tests/passed.py runs these cases again when the runner changes.
-
 
 class Interruptions(unittest.TestCase):
     def test_sigterm_leaves_no_temporary_directory_behind(self):
         with tempfile.TemporaryDirectory() as folder:
-            environment = os.environ | {"TMPDIR": folder, "ASHLAR_PASSED": "no", "ASHLAR_PARTS": folder + "/parts"}
+            environment = os.environ | {"TMPDIR": folder, "ASHLAR_PARTS": folder + "/parts"}
             run = subprocess.Popen([sys.executable, os.path.join(ROOT, "tests/process/run.py"), "cases_repair.KeptTrees", "cases_increment.Increments"],
                                    env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             self.addCleanup(run.kill)

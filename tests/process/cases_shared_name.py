@@ -14,7 +14,6 @@ from trial import Program  # noqa: E402
 
 BUILD_TARGET = "daemons"
 PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_cpp")
-SOURCES = ("clients/cpp",)  # Listed so that tests/passed.py runs these cases again when the sources change.
 WITH_HOSTS = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"']
 # getaddrinfo sorts addresses by their common prefix with 127.0.0.1, so it returns these two in this order.
 FIRST, MEMBER = "127.0.0.2", "127.0.0.4"

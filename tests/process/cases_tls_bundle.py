@@ -17,7 +17,6 @@ from trial import Program  # noqa: E402
 
 BUILD_TARGET = "daemons"
 PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_cpp")
-SOURCES = ("clients/cpp",)  # Listed so that tests/passed.py runs these cases again when the sources change.
 
 
 def blocks_of(text):

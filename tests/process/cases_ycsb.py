@@ -11,7 +11,6 @@ import cluster  # noqa: F401 (the benchmark uses it, so a change to it must reru
 from harness import BUILD, PATIENCE_S, ROOT, Cli, Workspace
 
 SCRIPTS = os.path.join(ROOT, "tests", "bench", "workloads")
-SOURCES = [os.path.join(ROOT, "tests", "bench", "ycsb"), os.path.join(ROOT, "clients", "java")]  # A change to these must rerun the cases too.
 sys.path.append(SCRIPTS)
 from cassandra_report import compare
 from stores import TABLE, InvalidRun

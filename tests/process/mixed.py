@@ -16,7 +16,6 @@ from followers import ok
 from harness import BUILD, ROOT, Cli, Workspace, command_of, daemon_of, wait_until
 from traffic import ALL, value_of
 
-SOURCES = ("tools/released",)  # Listed so that tests/passed.py runs these cases again when another release becomes the latest.
 LATEST = os.path.join(ROOT, "build-released-latest")
 OLD = os.path.abspath(os.environ.get("ASHLAR_RELEASED", LATEST))
 V0_15 = os.path.join(ROOT, "build-released-0.15.0")

@@ -114,6 +114,9 @@ class Catalogue:
         self.import_errors = listed.stderr
         return [case for case in listed.stdout.split() if case.startswith("cases_")]
 
+    def forget_process_cases(self) -> None:
+        self.__dict__.pop("process_cases", None)
+
     @functools.cached_property
     def client_cases(self) -> list[str]:
         return subprocess.run(["/usr/bin/python3", CLIENTS / "run.py", "--list"], stdout=subprocess.PIPE, text=True, check=True).stdout.split()
@@ -126,7 +129,7 @@ class Catalogue:
         exist only once its test program has been built."""
         if targets := declared_targets(self.select(names, directory).get("process") or set()):
             build(targets)
-            del self.process_cases  # Forget the cached list.
+            self.forget_process_cases()
         return self.select(names, directory)
 
     def select(self, names: Iterable[str], directory: pathlib.Path = ROOT) -> Selection:

@@ -8,10 +8,19 @@ import unittest
 import unittest.mock
 
 from catalogue import ROOT, Catalogue, UnknownName, declared_targets
-from main import classes_of, has_time_for, main, out_of_turn, quick_set, read_list, with_substitute
+from main import classes_of, has_time_for, main, out_of_turn, quick_set, read_list, whole_tests, with_substitute
 
-os.environ.pop("ASHLAR_OUT_OF_TURN", None)
+os.environ.pop("ASHLAR_LEFT_OUT", None)
 CATALOGUE = Catalogue(pathlib.Path(sys.argv.pop(1)).resolve(), lambda targets: None)
+
+
+def listed(*options: str) -> set[str]:
+    """Returns the tests and process cases that tools/test --list prints with these options."""
+    # A real Run would wait for the lock of the run that started this test.
+    with unittest.mock.patch("main.Run"), unittest.mock.patch("main.BUILD", CATALOGUE.build), unittest.mock.patch.dict(os.environ):
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            assert main([*options, "--list"]) == 0
+    return {line.strip() for line in output.getvalue().splitlines() if not line.startswith("extended check")}
 
 
 class Names(unittest.TestCase):
@@ -86,9 +95,21 @@ class Turns(unittest.TestCase):
             self.assertEqual(sum(name not in out_of_turn(commits) for commits in (7, 8, 9)), 1, name)
 
     def test_only_the_classes_that_are_out_of_turn_are_left_out(self) -> None:
-        with unittest.mock.patch.dict(os.environ, ASHLAR_OUT_OF_TURN="sim days,cases_samples.Samples"):
+        with unittest.mock.patch.dict(os.environ, ASHLAR_LEFT_OUT="sim days,cases_samples.Samples"):
             remaining = Catalogue(CATALOGUE.build, CATALOGUE.make).process_cases
         self.assertEqual(classes_of(CATALOGUE.process_cases) - classes_of(remaining), {"cases_samples.Samples"})
+
+    def test_the_two_runs_of_ci_have_no_test_in_common_and_miss_only_those_that_are_out_of_turn(self) -> None:
+        slow = read_list("slowest.txt")[0]
+        with unittest.mock.patch("main.out_of_turn", return_value=[slow]):
+            first, second, everything = listed(), listed("--check"), listed("--all")
+        self.assertEqual(first & second, {"process"})
+        self.assertEqual(everything - first - second, {slow})
+
+    def test_a_test_or_class_of_which_only_some_cases_are_selected_is_not_whole(self) -> None:
+        case = min(CATALOGUE.select(["cases_calls.Binary"])["process"] or ())
+        selection = CATALOGUE.select(["Watermarks", "unit kit", case, "cases_cli.Verbs"])
+        self.assertEqual(whole_tests(CATALOGUE, selection), ["unit kit", "cases_cli.Verbs"])
 
     def test_an_extended_check_starts_unless_it_might_exceed_a_given_limit(self) -> None:
         for allowed, expected in (None, True), (4800, True), (4000, False), (0, False):
@@ -106,12 +127,13 @@ class Turns(unittest.TestCase):
         self.assertIn("80m", errors.getvalue())
 
     def test_a_full_run_ignores_inherited_filters(self) -> None:
-        with unittest.mock.patch.dict(os.environ, ASHLAR_OUT_OF_TURN="cases_samples.Samples", ASHLAR_SIM_HALF="1"):
+        with unittest.mock.patch.dict(os.environ, ASHLAR_LEFT_OUT="cases_samples.Samples", ASHLAR_SIM_HALF="1"):
             # A real Run would wait for the lock of the run that started this test.
-            with unittest.mock.patch("main.Run"), unittest.mock.patch("main.BUILD", CATALOGUE.build), contextlib.redirect_stdout(io.StringIO()) as listed:
+            with unittest.mock.patch("main.Run"), unittest.mock.patch("main.BUILD", CATALOGUE.build), contextlib.redirect_stdout(io.StringIO()) as output:
                 self.assertEqual(main(["--full", "--list"]), 0)
             self.assertNotIn("ASHLAR_SIM_HALF", os.environ)
-        self.assertIn("cases_samples.Samples.", listed.getvalue())
+        self.assertIn("cases_samples.Samples.", output.getvalue())
+        self.assertIn("extended check arm64\n", output.getvalue())
 
 
 if __name__ == "__main__":

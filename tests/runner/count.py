@@ -6,8 +6,6 @@ import pathlib
 import re
 import xml.etree.ElementTree as tree
 
-import passed as memory
-
 REASON_LINES = 5
 SKIP_REASONS = 10
 # Meson copies a test's output into its result file unchanged, and XML forbids terminal colour codes and other control characters.
@@ -45,7 +43,6 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
     passed = failed = skipped = 0
     failures: list[str] = []
     skip_reasons: collections.Counter[str] = collections.Counter()
-    before = len(memory.BEFORE.read_text(encoding="utf-8").splitlines()) if memory.BEFORE.exists() else 0
     for name in files:
         if os.path.getmtime(name) < os.path.getmtime(begun):
             continue
@@ -56,7 +53,7 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
             if "What failed:" in text:
                 print(text[text.index("What failed:"):])
         for said in results.iter("system-out"):
-            skip_reasons.update(re.findall(r"^(?:ok |1\.\.0 ).*?# SKIP (?!passed before)(.+)", said.text or "", re.MULTILINE))
+            skip_reasons.update(re.findall(r"^(?:ok |1\.\.0 ).*?# SKIP (.+)", said.text or "", re.MULTILINE))
         unreported = failed_programs(name)
         for suite, case in ((suite, case) for suite in results.iter("testsuite") for case in suite.findall("testcase")):
             if case.find("failure") is not None or case.find("error") is not None:
@@ -68,8 +65,6 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
                 continue
             elif case.find("skipped") is None:
                 passed += 1
-            elif (case.findtext("system-out") or "").startswith("passed before"):
-                before += 1
             else:
                 skipped += 1
                 skip_reasons.update(why.split("\n")[-1] for one in case.findall("skipped") if (why := one.get("message", "").strip()))
@@ -85,7 +80,5 @@ def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list
         print("Tests that failed:", ", ".join(failed_tests))
     if skipped:
         print(f"{skipped} skipped")
-    if before:
-        print(f"The total includes {before} that passed in an earlier run with the same programs, test code and data.")
-    print(f"{passed + before} passed, {failed} failed")
-    return 1 if failed or not passed + before else 0
+    print(f"{passed} passed, {failed} failed")
+    return 1 if failed or not passed else 0

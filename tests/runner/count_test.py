@@ -3,12 +3,8 @@ import contextlib
 import io
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
-import unittest.mock
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
 
 import count
 
@@ -28,7 +24,6 @@ test('skips', find_program('echo'), args: '1..0 # SKIP no compiler', protocol: '
 class Summary(unittest.TestCase):
     def test_every_kind_of_failure_is_named_and_counted_once(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.enterContext(unittest.mock.patch("passed.BEFORE", folder / "before"))
         (folder / "meson.build").write_text(PROJECT, encoding="utf-8")
         subprocess.run(["meson", "setup", "build"], cwd=folder, capture_output=True, check=True)
         subprocess.run(["meson", "test", "-C", "build", "--logbase", "name.with.dots"], cwd=folder, capture_output=True, check=False)

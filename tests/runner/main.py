@@ -21,8 +21,6 @@ import time
 import types
 from collections.abc import Callable
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
-
 import count
 from catalogue import EXTENDED_SUITES, ROOT, Catalogue, Selection, Test, UnknownName
 from progress import Progress, report_lost_output
@@ -58,6 +56,7 @@ class Run:
         self.progress = Progress(LOGS / "parts", float(os.environ.get("ASHLAR_SECONDS", 0)))
         self.is_broken = False
         self.out_of_turn: list[str] = []
+        self.quick_tests: list[str] = []  # The tests and classes of the quick set, if the run leaves them out.
         self.checks_without_time: list[str] = []
         self.children: set[int] = set()
         self.failed_logs: list[pathlib.Path] = []
@@ -116,7 +115,7 @@ class Run:
             # The time limits exist only to stop hung tests, so they are tripled for slow machines that are also compiling.
             command = ["meson", "test", "-t", "3", "-C", str(BUILD), "--logbase", log.stem, "--print-errorlogs", "--no-rebuild",
                        "--num-processes", str(jobs),
-                       "--wrapper", shlex.quote(str(ROOT / "tests/passed.py")), *words]
+                       "--wrapper", shlex.quote(str(ROOT / "tests/outcome.py")), *words]
             if not self.execute([*prefix, *command], log, environment | {"ASHLAR_PARTS": str(LOGS / "parts")})[0]:
                 self.is_broken = True
                 self.failed_logs.append(log)
@@ -151,8 +150,7 @@ class Run:
             self.progress.read_parts()
 
     def run_extended_checks(self, all_of_them: bool, options: list[str], seconds_allowed: int | None) -> None:
-        # A check is recorded as passed for --full too, so it must run all of its seeds and classes.
-        clear_test_filters()
+        clear_test_filters()  # A check runs all of its seeds and classes.
 
         def fits(minutes: int) -> bool:
             return all_of_them or has_time_for(minutes, time.monotonic() - self.progress.begun, seconds_allowed)
@@ -164,9 +162,7 @@ class Run:
                 continue
             self.progress.say(f"extended check: {name}")
             has_passed, self.progress.cpu_seconds[f"extended check {name}"] = self.execute(["tools/check", *options, name], None, {})
-            if has_passed:
-                subprocess.run(["tests/turns.py", "--done", name], cwd=ROOT, check=False)
-            else:
+            if not has_passed:
                 self.is_broken = True
                 print(f"failed: {name}", flush=True)
 
@@ -199,8 +195,22 @@ def out_of_turn(commits: int) -> list[str]:
     return [name for index, name in enumerate(read_list("slowest.txt")) if (index - commits) % 3 != 0]
 
 
+def whole_tests(catalogue: Catalogue, selection: Selection) -> list[str]:
+    """Returns the Meson tests and the classes of process tests of which the selection has all cases."""
+    cases = selection.get("process") or set()
+    classes = classes_of(cases) - classes_of(set(catalogue.process_cases) - cases)
+    return [name for name, chosen in selection.items() if chosen is None] + sorted(classes)
+
+
+def leave_out(catalogue: Catalogue, selection: Selection, names: list[str]) -> Selection:
+    """Returns the selection without these Meson tests, and makes tests/process/run.py leave out these classes."""
+    os.environ["ASHLAR_LEFT_OUT"] = ",".join(names)
+    catalogue.forget_process_cases()
+    return {name: cases for name, cases in selection.items() if name not in names}
+
+
 def clear_test_filters() -> None:
-    for variable in "ASHLAR_SIM_HALF", "ASHLAR_OUT_OF_TURN":
+    for variable in "ASHLAR_SIM_HALF", "ASHLAR_LEFT_OUT":
         os.environ.pop(variable, None)
 
 
@@ -229,9 +239,11 @@ def quick_set() -> tuple[list[str], list[str]]:
 def print_omissions(catalogue: Catalogue, selection: Selection, run: Run, runs_extended_check: bool) -> None:
     left_out = collections.defaultdict(list)
     for name in catalogue.regular():
-        if name not in selection and name not in run.out_of_turn:
+        if name not in selection and name not in run.out_of_turn + run.quick_tests:
             left_out[min(catalogue.tests[name].suites - {"threads"}, default="contract")].append(name)
     print("\nThis run left out:")
+    if run.quick_tests:
+        print("  - the quick set, which tools/test runs without options")
     if cases := selection.get("process"):
         print(f"  - {len(catalogue.process_cases) - len(cases)} of the {len(catalogue.process_cases)} cases of the suite process")
     for suite, names in left_out.items():
@@ -262,9 +274,7 @@ def main(words: list[str]) -> int:
         return 2
     clear_test_filters()  # Inherited values would leave out tests without the summary saying so.
     commits = int(subprocess.run(["git", "rev-list", "--count", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False).stdout or 0)
-    if names:
-        os.environ["ASHLAR_PASSED"] = "no"
-    elif not is_full:
+    if not names and not is_full:
         os.environ["ASHLAR_SIM_HALF"] = str((commits + 1) % 2 + 1)
     if "--deep" in words:
         os.environ["ASHLAR_DEEP"] = "1"
@@ -277,12 +287,14 @@ def main(words: list[str]) -> int:
         selection = catalogue.regular() if is_all else catalogue.select(names, directory) if names else catalogue.select(quick_set()[0])
         if has_check and not is_full:
             run.out_of_turn = out_of_turn(commits)
-            selection = {name: cases for name, cases in selection.items() if name not in run.out_of_turn}
-            os.environ["ASHLAR_OUT_OF_TURN"] = ",".join(run.out_of_turn)  # tests/process/run.py leaves out these classes.
+            run.quick_tests = whole_tests(catalogue, catalogue.select(quick_set()[0]))
+            selection = leave_out(catalogue, selection, run.out_of_turn + run.quick_tests)
         if "--list" in words:
             for name, cases in selection.items():
                 listed = catalogue.process_cases if name == "process" and cases is None else sorted(one for one in cases or () if "*" not in one or "." not in one)
                 print(name, *listed, sep="\n    ")
+            for name, _ in due_checks("--all" if is_full else "--check") if is_full or has_check else ():
+                print(f"extended check {name}")
             return 0
         if names:
             selection = catalogue.select_after_building(names, directory, lambda targets: run.make("compiling the programs", targets, []))

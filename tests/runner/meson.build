@@ -3,5 +3,4 @@ if get_option('b_sanitize') == 'none'
     depends: thrift_python, timeout: 120)
   test('house choice of extended checks', process_python, args: files('turns_test.py'), suite: 'house', timeout: 120)
   test('house test summary', process_python, args: files('count_test.py'), suite: 'house', timeout: 120)
-  test('house passed tests', process_python, args: files('passed_test.py'), suite: 'house', timeout: 120)
 endif

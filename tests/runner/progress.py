@@ -1,6 +1,6 @@
 """Prints the progress of a test run, and remembers the CPU time of each part: a build, a Meson test or a class of process tests.
 
-The tests run in other processes, and each appends a line to a file when it ends (see record() in tests/passed.py).
+The tests run in other processes, and each appends a line to a file when it ends (see record() in tests/outcome.py).
 """
 from __future__ import annotations
 

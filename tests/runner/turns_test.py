@@ -15,8 +15,8 @@ from turns import EXCHANGED, ROOT, SHARES, chosen, defines_exchanged_bytes, due
 COMMITS = range(len(SHARES))
 
 
-def choice(changed: list[str] | None, commits: int, *passed: str) -> list[str]:
-    return chosen(changed, due(changed, commits, lambda name: name in passed))
+def choice(changed: list[str] | None, commits: int) -> list[str]:
+    return chosen(changed, due(changed, commits))
 
 
 class Choice(unittest.TestCase):
@@ -29,19 +29,14 @@ class Choice(unittest.TestCase):
         for path in "kernel/core/wire/message.h", "kernel/core/ledger/codec.cc", "server/new_module/messages.cc", "interfaces/kit/table_settings.h":
             for commits in COMMITS:
                 with self.subTest(path, commits=commits):
-                    first = due([path], commits, lambda name: False)[0]
+                    first = due([path], commits)[0]
                     self.assertEqual(choice(["README.md", path], commits), [first] if first == "mixed" else [first, "mixed"])
 
     def test_other_changes_run_one_check(self) -> None:
         for path in "kernel/core/node/node.cc", "plugins/storage_engine/lsm/block.cc", "tests/unit/wire/messages.cc", "docs/internals/wire.md":
             self.assertEqual({len(choice([path], commits)) for commits in COMMITS}, {1}, path)
 
-    def test_a_check_that_has_passed_with_the_same_sources_is_not_run_again(self) -> None:
-        changed = ["kernel/core/wire/message.h"]
-        self.assertEqual([commits for commits in COMMITS if "mixed" in choice(changed, commits, "mixed")], [])
-        self.assertEqual(choice(changed, 0, *SHARES), [])
-
-    def test_mixed_is_due_again_after_any_change_that_calls_for_it(self) -> None:
+    def test_mixed_depends_on_every_file_that_calls_for_it(self) -> None:
         self.assertEqual([path for path in EXCHANGED if not path.startswith(tuple(SHARES["mixed"][1]))], [])
 
     def test_the_list_of_files_matches_the_sources(self) -> None:
@@ -59,14 +54,13 @@ class History(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in "tests", "kernel/core/wire":
             (self.root / folder).mkdir(parents=True)
-        for name in "turns.py", "passed.py":
-            shutil.copy(ROOT / "tests" / name, self.root / "tests")
+        shutil.copy(ROOT / "tests/turns.py", self.root / "tests")
         (self.root / "kernel/core/wire/message.h").write_text("struct Message {};\n")
         self.run_here("git", "init", "--quiet")
         self.commit("2020-01-01T12:00:00Z")
 
     def run_here(self, *words: str, **environment: str) -> str:
-        fixed = {"PATH": os.environ["PATH"], "ASHLAR_PASSED": "no", "PYTHONDONTWRITEBYTECODE": "1"}
+        fixed = {"PATH": os.environ["PATH"], "PYTHONDONTWRITEBYTECODE": "1"}
         return subprocess.run(words, cwd=self.root, env=fixed | environment, stdout=subprocess.PIPE, text=True, check=True).stdout
 
     def commit(self, date: str = "2020-01-02T12:00:00Z") -> None:
