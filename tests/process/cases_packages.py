@@ -162,7 +162,7 @@ class Installed(Packages):
         for package in ("ashlar", "ashlar-server"):
             pages = "/usr/share/doc/%s/docs/" % package
             operators = ("install", "operations", "machines", "scaling", "backup", "tls", "access_control", "import_export", "troubleshooting",
-                         "reference")
+                         "reference", "compatibility")
             named = re.findall(r"\]\(([^)#:]+\.md)", "".join(root.read("%s%s.md" % (pages, page)) for page in operators))
             self.assertIn("../CHANGELOG.md", named)
             for page in [*named, "README.md", "internals/protocols.md"]:
