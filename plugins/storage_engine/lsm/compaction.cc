@@ -22,6 +22,17 @@ std::vector<TablePtr> Compaction::replaced() const {
     return tables;
 }
 
+bool Compaction::may_fill(std::uint32_t in_level, const TableFacts& file) const {
+    if (in_level != output_level || in_level == 0) return false;
+    bool begins_before_end = false, ends_after_beginning = false;
+    for (const auto* inputs : {&upper, &lower})
+        for (const TablePtr& input : *inputs) {
+            begins_before_end |= input->facts().first.in_tree() <= file.last.in_tree();
+            ends_after_beginning |= file.first.in_tree() <= input->facts().last.in_tree();
+        }
+    return begins_before_end && ends_after_beginning;
+}
+
 std::vector<TablePtr> overlapping(const std::vector<TablePtr>& level, std::span<const TablePtr> upper) {
     std::vector<const TablePtr*> found;
     for (const TablePtr& file : upper) {
@@ -60,7 +71,22 @@ std::optional<Compaction> CompactionPlanner::into_next_level(std::uint32_t level
     // A file that overlaps too much is first divided, however small it is. Its pieces end within these limits.
     if (!lower.empty() && bytes_of(lower) - lower.back()->facts().file_bytes > 2 * tuning_.overlap_bytes_max())
         return if_it_fits({Compaction::Kind::merge, level, level, {file}, {}, {}, last_position, file->facts().made});
+    if (file->facts().is_loaded() && lower.size() == 1)
+        if (auto found = merge({Compaction::Kind::merge, level, level + 1, with_loads_above(level, file, *lower[0])}))
+            return found;
     return merge({Compaction::Kind::merge, level, level + 1, {file}});
+}
+
+/// Adds the other loaded files that lie above `lower`, so that it is not rewritten for each small one of them.
+std::vector<TablePtr> CompactionPlanner::with_loads_above(std::uint32_t level, const TablePtr& file,
+                                                          const Table& lower) const {
+    constexpr std::size_t files_max = 16;
+    std::vector<TablePtr> upper{file};
+    for (const TablePtr& other : files_between(version_.levels[level], lower.facts().first, lower.facts().last)) {
+        if (upper.size() == files_max || bytes_of(upper) >= tuning_.table_bytes) break;
+        if (other != file && other->facts().is_loaded()) upper.push_back(other);
+    }
+    return upper;
 }
 
 std::optional<Compaction> CompactionPlanner::towards_older(std::uint32_t level, const TablePtr& file) {
@@ -101,9 +127,9 @@ std::optional<Compaction> CompactionPlanner::merge(Compaction wanted) {
     const TableFacts& facts = wanted.upper.front()->facts();
     const bool can_move =
         wanted.level != 0 && wanted.from == Position{} && files_between(level, facts.first, facts.last).empty();
-    // Moving small files as they are would leave ever more of them.
+    // Moving small files as they are would leave ever more of them, except that loads come to an end.
     Compaction together = with_small_neighbours(wanted);
-    if (!can_move || (facts.file_bytes < tuning_.table_bytes / 2 && !together.lower.empty()))
+    if (!can_move || (facts.file_bytes < tuning_.table_bytes / 2 && !facts.is_loaded() && !together.lower.empty()))
         if (auto whole = if_it_fits(std::move(together))) return whole;
     if (can_move) wanted.kind = Compaction::Kind::move;
     if (auto whole = if_it_fits(wanted)) return whole;

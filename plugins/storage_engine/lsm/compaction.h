@@ -38,6 +38,8 @@ struct Compaction {
     bool keeps_upper() const { return to != last_position; }
     /// The SSTables that leave their levels when the compaction ends.
     std::vector<TablePtr> replaced() const;
+    /// Whether its output may reach into the range of keys that `file` would take in a level.
+    bool may_fill(std::uint32_t in_level, const TableFacts& file) const;
     std::uint64_t read_bytes() const { return kind == Kind::merge ? bytes_of(replaced()) : 0; }
 };
 
@@ -71,6 +73,7 @@ private:
     std::optional<Compaction> merge(Compaction wanted);
     std::optional<Compaction> if_it_fits(Compaction compaction, std::uint64_t gain_bytes = 0);
     Compaction first_part(Compaction whole, std::uint64_t least_bytes) const;
+    std::vector<TablePtr> with_loads_above(std::uint32_t level, const TablePtr& file, const Table& lower) const;
     Compaction with_small_neighbours(Compaction compaction) const;
     std::uint64_t visible_bytes(std::span<const TablePtr> files) const;
 

@@ -9,6 +9,8 @@ namespace {
 
 /// From this overload on, writes are slowed down.
 constexpr std::uint64_t slowing_percent = 50;
+/// While loads arrive, the level above the last one may grow to this multiple of its capacity. Writes slow down at 4.
+constexpr double load_while_loading = 3;
 
 /// The files that may leave unread.
 std::optional<Compaction> drop_hidden(const Version& version) {
@@ -92,8 +94,8 @@ std::optional<Compaction> CompactionPicker::choose(const Situation& situation, C
     // Merges that only bring a level to its target size do not use the reserve.
     const std::uint64_t reserve = std::min(situation.free_bytes, tuning_.disk_reserve_bytes);
     CompactionPlanner sparing(tuning_, version, situation.free_bytes - reserve);
-    auto sized = by_size(version, sparing, LevelSizes::Limit::target);
-    if (!sized) sized = by_size(version, planner, LevelSizes::Limit::capacity);
+    auto sized = by_size(situation, sparing, LevelSizes::Limit::target);
+    if (!sized) sized = by_size(situation, planner, LevelSizes::Limit::capacity);
     lacks_room_ = sparing.lacked_room();
     if (!sized) return reclaims_first ? std::nullopt : reclaim(situation, planner);
     // Reclaiming gets a quarter of all the bytes that are compacted, if it needs them.
@@ -115,15 +117,35 @@ void CompactionPicker::record_installed(const Compaction& compaction, std::span<
     last_part_->lower.clear();
 }
 
-/// Compacts the level that exceeds its limit the most, of those in which something can be merged.
-std::optional<Compaction> CompactionPicker::by_size(const Version& version, CompactionPlanner& planner,
-                                                    LevelSizes::Limit limit) const {
+/// Reads join all levels, so a loaded file may lie beneath older entries.
+std::optional<std::uint32_t> CompactionPicker::level_for_load(const Version& version, const TableFacts& file) const {
     const LevelSizes sizes(version, tuning_);
-    const std::size_t flushed = version.flushed_tables();
+    // Every compaction of level 0 rewrites level 1, so loads begin level 2 as soon as they outweigh the cost of moving
+    // the rest of the data there.
+    const std::uint64_t loaded = version.loaded_bytes[0] + version.loaded_bytes[1] + file.file_bytes;
+    std::uint32_t level = sizes.last();
+    if (level == 1 && version.level_bytes[1] - version.loaded_bytes[1] <= loaded) return 2;
+    while (level != 0 && !files_between(version.levels[level], file.first, file.last).empty()) --level;
+    const bool is_crowded = level == 0 ? version.flushed_tables(tuning_) > tuning_.l0_compact_tables
+                                       : level != sizes.last() && sizes.load(level) >= load_while_loading;
+    return is_crowded ? std::nullopt : std::optional(level);
+}
+
+/// Compacts the level that exceeds its limit the most, of those in which something can be merged.
+std::optional<Compaction> CompactionPicker::by_size(const Situation& situation, CompactionPlanner& planner,
+                                                    LevelSizes::Limit limit) const {
+    const Version& version = situation.version;
+    const LevelSizes sizes(version, tuning_);
+    const std::size_t flushed = version.flushed_tables(tuning_);
     const bool is_one_exempt = is_flush_early_ && flushed < tuning_.l0_stop_tables;
     std::vector<std::pair<double, std::uint32_t>> scores{
         {(static_cast<double>(flushed) - (is_one_exempt ? 1 : 0)) / static_cast<double>(tuning_.l0_compact_tables), 0}};
-    for (std::uint32_t level = 1; level < sizes.last(); ++level) scores.emplace_back(sizes.score(level, limit), level);
+    for (std::uint32_t level = 1; level < sizes.last(); ++level) {
+        // A merge into the last level would rewrite the loaded files, and close the gaps that are left for the others.
+        const bool waits = situation.is_loading && !situation.is_disk_short && level + 1 == sizes.last() &&
+                           sizes.load(level) < load_while_loading;
+        if (!waits) scores.emplace_back(sizes.score(level, limit), level);
+    }
     std::ranges::stable_sort(scores, std::greater(), [](const auto& score) { return score.first; });
     for (const auto& [score, level] : scores) {
         if (score < 1) break;
@@ -143,7 +165,7 @@ std::uint64_t CompactionPicker::backlog_percent(const Version& version) const {
 }
 
 std::uint64_t CompactionPicker::overload_percent(const Version& version) const {
-    const std::uint64_t flushed = version.flushed_tables();
+    const std::uint64_t flushed = version.flushed_tables(tuning_);
     const std::uint64_t due = tuning_.l0_compact_tables, stop = tuning_.l0_stop_tables;
     std::uint64_t percent = flushed <= due || stop <= due ? 0 : (flushed - due) * 100 / (stop - due);
     // A compaction of level 0 normally doubles level 1. Beyond that, each further multiple of a capacity counts 25%. A

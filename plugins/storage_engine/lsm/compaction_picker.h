@@ -21,6 +21,8 @@ public:
     std::optional<Compaction> pick_reclaiming(const Situation& situation);
     /// Records that a compaction is durable, so that its next part, if it has one, is picked next.
     void record_installed(const Compaction& compaction, std::span<const TablePtr> outputs, WallTime now);
+    /// Returns the level for a loaded file, or nothing if compaction has to make room there first.
+    std::optional<std::uint32_t> level_for_load(const Version& version, const TableFacts& file) const;
     const Reclaimer& reclaimer() const { return reclaimer_; }
 
     /// Whether the last pick() found work that does not fit on the disk, and no other.
@@ -35,7 +37,7 @@ public:
 
 private:
     std::optional<Compaction> choose(const Situation& situation, CompactionPlanner& planner);
-    std::optional<Compaction> by_size(const Version& version, CompactionPlanner& planner,
+    std::optional<Compaction> by_size(const Situation& situation, CompactionPlanner& planner,
                                       LevelSizes::Limit limit) const;
     std::optional<Compaction> reclaim(const Situation& situation, CompactionPlanner& planner);
 

@@ -12,6 +12,7 @@ LevelSizes::LevelSizes(const Version& version, const Tuning& tuning) {
     const auto ratio = static_cast<double>(tuning.level_ratio);
     for (std::uint32_t level = 1; level < level_count; ++level) {
         bytes_[level] = static_cast<double>(version.level_bytes[level]);
+        written_[level] = static_cast<double>(version.level_bytes[level] - version.loaded_bytes[level]);
         capacity_[level] = level == 1 ? static_cast<double>(tuning.level_base_bytes) : capacity_[level - 1] * ratio;
         largest_ = std::max(largest_, bytes_[level]);
         if (!version.levels[level].empty()) last_ = level;
@@ -25,14 +26,14 @@ LevelSizes::LevelSizes(const Version& version, const Tuning& tuning) {
 }
 
 double LevelSizes::score(std::uint32_t level, Limit limit) const {
-    if (bytes_[level] == 0 || limit == Limit::capacity) return load(level);
-    const double waste = target_[level] == 0 ? wasteful_score_max_ : bytes_[level] / target_[level];
+    if (written_[level] == 0 || limit == Limit::capacity) return load(level);
+    const double waste = target_[level] == 0 ? wasteful_score_max_ : written_[level] / target_[level];
     return std::max(std::min(waste, wasteful_score_max_), load(level));
 }
 
 double LevelSizes::surplus_bytes() const {
     double surplus = 0;
-    for (std::uint32_t level = 1; level < last_; ++level) surplus += std::max(bytes_[level] - target_[level], 0.0);
+    for (std::uint32_t level = 1; level < last_; ++level) surplus += std::max(written_[level] - target_[level], 0.0);
     return surplus;
 }
 

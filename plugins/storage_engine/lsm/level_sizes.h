@@ -3,7 +3,8 @@
 // Level 1 has a capacity of `level_base_bytes`, and each deeper level `level_ratio` times as much. The capacities
 // decide how many levels there are, and when compaction is falling behind. The targets are derived from the size of the
 // data instead: the last level has nearly all of it, and each level above is `level_ratio` times smaller. Overwritten
-// entries thus take about a ninth of the space of the live ones, whatever the size of the data.
+// entries thus take about a ninth of the space of the live ones, whatever the size of the data. Loaded files bring
+// new keys instead of overwriting old ones, so they count towards the capacity of their level but not its target.
 #pragma once
 
 #include <array>
@@ -31,7 +32,7 @@ public:
 private:
     using PerLevel = std::array<double, level_count>;
 
-    PerLevel bytes_{}, capacity_{}, target_{};
+    PerLevel bytes_{}, written_{}, capacity_{}, target_{};  ///< `written_` is `bytes_` without the loaded files.
     double largest_ = 0;
     double wasteful_score_max_ = 0;
     std::uint32_t last_ = 1;

@@ -37,19 +37,19 @@ struct InMemory {
 
     Result<void> gather(const Version& version, const Memtable& active, Sequence as_of, const EntryKey& key,
                         Pieces& pieces) {
-        if (auto done = look(active, as_of, key, *version.range_tombstones, pieces); !done) return done;
+        if (auto done = look(active, as_of, key, version, pieces); !done) return done;
         for (auto frozen = version.frozen.rbegin(); frozen != version.frozen.rend() && !ends_search; ++frozen)
-            if (auto done = look(**frozen, as_of, key, *version.range_tombstones, pieces); !done) return done;
+            if (auto done = look(**frozen, as_of, key, version, pieces); !done) return done;
         return {};
     }
 
 private:
-    Result<void> look(const Memtable& memtable, Sequence as_of, const EntryKey& key,
-                      const RangeTombstones& range_tombstones, Pieces& pieces) {
-        const Memtable::Held* held = memtable.find(key, as_of, range_tombstones);
+    Result<void> look(const Memtable& memtable, Sequence as_of, const EntryKey& key, const Version& version,
+                      Pieces& pieces) {
+        const Memtable::Held* held = memtable.find(key, as_of, *version.range_tombstones);
         if (held == nullptr) return {};
         if (newest == nullptr) newest = held;
-        ends_search = held->whole.load(std::memory_order_relaxed);
+        ends_search = held->is_whole(version.loaded_at);
         return pieces.add(held->entry(), nullptr);
     }
 };

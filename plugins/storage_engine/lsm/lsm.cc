@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "bulk_load.h"
 #include "checkpoint.h"
 #include "damage.h"
 #include "kit/text.h"
@@ -77,7 +78,7 @@ Result<void> Lsm::admit(std::uint64_t bytes) {
     if (s.version->frozen.size() >= context_.tuning.frozen_max)
         return fail(Code::overloaded, kit::text(s.version->frozen.size(),
                                                 " memtables are waiting to be flushed (frozen_max): retry later"));
-    if (std::size_t tables = s.version->flushed_tables(); tables >= context_.tuning.l0_stop_tables)
+    if (std::size_t tables = s.version->flushed_tables(context_.tuning); tables >= context_.tuning.l0_stop_tables)
         return fail(maintenance_->starving() ? Code::no_space : Code::overloaded,
                     kit::text(tables, " level-0 SSTables are waiting for compaction (l0_stop_tables)",
                               maintenance_->starving()
@@ -96,7 +97,9 @@ Result<Sequence> Lsm::apply(std::span<const Write> batch, Sequence seen) noexcep
     }
     if (batch.empty()) return s.applied;
     Sequence first = s.applied + 1;
-    if (auto done = inserter_.prepare(*s.active, batch, first, *s.version->range_tombstones, seen); !done)
+    if (auto done =
+            inserter_.prepare(*s.active, batch, first, *s.version->range_tombstones, seen, s.version->loaded_at);
+        !done)
         return done.error();
     s.buffer.add_batch(batch, first);
     inserter_.publish(*s.active);
@@ -155,6 +158,7 @@ Result<void> Lsm::retire(const Retirement& retirement) noexcept {
     s.applied += 1;
     s.buffer.add_retirement(retirement, s.applied);
     s.add_retirement(retirement, s.applied);
+    maintenance_->cancel_loads(retirement.table, retirement.tokens);
     if (!retirement.whole) {
         maintenance_->note_permit();
         return {};
@@ -186,7 +190,10 @@ Result<void> Lsm::give_up(const BadBlock& bad) noexcept {
     for (const RangeTombstone& h : *range_tombstones)
         for (const Write& write : entries_divided_by(h, moment))
             if (auto logged = apply({&write, 1}); !logged) return fail(Code::overloaded, logged.error().detail);
-    for (const RangeTombstone& h : *range_tombstones) add_range_tombstone(s.retired.range_tombstones, h);
+    for (const RangeTombstone& h : *range_tombstones) {
+        add_range_tombstone(s.retired.range_tombstones, h);
+        maintenance_->cancel_loads(h.table, h.tokens);
+    }
     s.publish_range_tombstones();
     forgive_deleted(*s.version);
     maintenance_->look_again();
@@ -195,6 +202,10 @@ Result<void> Lsm::give_up(const BadBlock& bad) noexcept {
 
 TableId Lsm::table_of(const BadBlock& bad) const noexcept {
     return table_of_block(*state_->version, bad);
+}
+
+std::unique_ptr<BulkLoad> Lsm::load(TableId table, TokenRange tokens) noexcept {
+    return make_load(*state_, *maintenance_, table, tokens);
 }
 
 bool Lsm::may_hold(TableId table) const noexcept {
@@ -259,6 +270,8 @@ void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
          "How much writes are delayed so that flushes and compactions can catch up. At 100, writes are rejected.");
     take("flushes", u.flushes, "ashlar_lsm_flushes_total", "Memtable flushes.");
     take("flushed_bytes", u.flushed_bytes, "ashlar_lsm_flushed_bytes_total", "Bytes written by flushes.");
+    take("loads", u.loads, "ashlar_lsm_loads_total", "SSTables that were built directly from data of other nodes.");
+    take("loaded_bytes", u.loaded_bytes, "ashlar_lsm_loaded_bytes_total", "Bytes written by bulk loads.");
     take("compactions", u.compactions, "ashlar_lsm_compactions_total", "Compactions.");
     take("compaction_read_bytes", u.read_bytes, "ashlar_lsm_compaction_read_bytes_total", "Bytes read by compactions.");
     take("compacted_bytes", u.compacted_bytes, "ashlar_lsm_compaction_written_bytes_total",

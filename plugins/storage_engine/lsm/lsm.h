@@ -37,6 +37,7 @@ public:
     std::vector<BadBlock> bad_blocks() const noexcept override;
     Result<void> give_up(const BadBlock& bad) noexcept override;
     TableId table_of(const BadBlock& bad) const noexcept override;
+    std::unique_ptr<BulkLoad> load(TableId table, TokenRange tokens) noexcept override;
     bool may_hold(TableId table) const noexcept override;
     Result<void> retire(const Retirement& retirement) noexcept override;
     EngineStats stats() const noexcept override;

@@ -17,6 +17,7 @@ constexpr Duration look_at_space_every = seconds(5);  // others fill the disk, t
 constexpr Duration look_in_need_every = seconds(1);
 constexpr Duration retry_reads_every = seconds(1);
 constexpr Duration look_for_work_every = seconds(60);
+constexpr Duration loads_end_after = seconds(30);
 constexpr std::size_t files_per_permit = 256;
 constexpr std::uint32_t failures_max = 10;  // in a row, a pause of the kernel between them: then writes wait for it
 
@@ -45,7 +46,14 @@ Maintenance::Maintenance(State& state, std::unique_ptr<Manifest> manifest)
 Maintenance::~Maintenance() = default;
 
 std::unique_ptr<Work> Maintenance::next(std::uint64_t budget_bytes, WallTime now) {
-    if (busy_ || state_.closed) return nullptr;
+    now_ = now;
+    was_turned_away_ = busy_;
+    if (busy_ || state_.closed || keeps_turn_for_load()) return nullptr;
+    was_load_last_ = false;
+    if (last_load_ && due(*last_load_, now, loads_end_after)) {
+        last_load_.reset();
+        look_ = true;
+    }
     const bool is_in_need = starving_ || is_missing_some_ || state_.refused_for_room || state_.log_waits ||
                             state_.in_the_way() != nullptr ||
                             state_.space.near(state_.context.tuning.disk_reserve_bytes);
@@ -131,18 +139,19 @@ Situation Maintenance::situation(WallTime now) {
     const bool is_disk_short = starving_ || state_.fullness() != Fullness::ample;
     const auto& frozen = state_.version->frozen;
     const Sequence unflushed = frozen.empty() ? state_.active->first() : frozen.front()->first();
-    return {*state_.version, permits_that_count(), state_.applied, unflushed, now, state_.space.left(), is_disk_short};
+    return {*state_.version,     permits_that_count(), state_.applied,        unflushed, now,
+            state_.space.left(), is_disk_short,        last_load_.has_value()};
 }
 
 void Maintenance::look_for_work(WallTime now) {
     look_ = false;
     looked_ = now;
     permits_since_look_ = 0;
-    // A task of nothing still makes an edit. That rewrites a worn manifest, or names the log segment that followed an
-    // idle flush, without which the segment before it cannot be deleted.
+    // A task of nothing still makes an edit. That rewrites a worn manifest, removes retracted files, or names the log
+    // segment that followed an idle flush, without which the segment before it cannot be deleted.
     const bool has_unnamed_segment =
         !state_.segments.empty() && log_begun_ < std::min(log_floor(), state_.segments.back().first);
-    if (manifest_is_worn() || (has_unnamed_segment && !starving_)) {
+    if (manifest_is_worn() || ((has_unnamed_segment || !retracted_.empty()) && !starving_)) {
         compaction_ = std::make_unique<Task>();
         return;
     }
@@ -208,8 +217,16 @@ void Maintenance::start_compaction(std::optional<Compaction> found, WallTime now
     compaction_->compaction = std::move(found);
 }
 
-Edit Maintenance::edit_for(const Task& task) const {
+/// What every edit contains. A retracted file thus leaves no later than the tombstones that would cover its entries.
+Edit Maintenance::base_edit() const {
     Edit edit;
+    edit.range_tombstones = state_.retired.range_tombstones;
+    for (const TablePtr& file : retracted_) edit.removed.push_back(file->facts().number);
+    return edit;
+}
+
+Edit Maintenance::edit_for(const Task& task) const {
+    Edit edit = base_edit();
     if (task.flushed != nullptr) {
         // Up to where the next memtable begins, which counts retirements too.
         const auto& frozen = state_.version->frozen;
@@ -228,7 +245,6 @@ Edit Maintenance::edit_for(const Task& task) const {
                 edit.added.emplace_back(task.compaction->output_level, table->facts());
         }
     }
-    edit.range_tombstones = state_.retired.range_tombstones;
     return edit;
 }
 
@@ -271,10 +287,21 @@ void Maintenance::drop_spent_range_tombstones() {
     state_.publish_range_tombstones();
 }
 
-void Maintenance::finished(Slice& slice) {
+void Maintenance::end_turn() {
     busy_ = false;
     manifest_number_ = manifest_->number();
     manifest_bytes_ = manifest_->bytes();
+}
+
+/// Takes in an edit that has become durable.
+void Maintenance::note_edit(const Edit& edit) {
+    if (edit.log_begun) log_begun_ = *edit.log_begun;
+    manifest_floor_ = manifest_->contents().log_floor;
+    for (TablePtr& file : std::exchange(retracted_, {})) graveyard_.bury(std::move(file));
+}
+
+void Maintenance::finished(Slice& slice) {
+    end_turn();
     if (slice.free_bytes_) {
         const std::uint64_t seen_before = state_.space.seen;
         state_.see_space(*slice.free_bytes_);
@@ -295,8 +322,7 @@ void Maintenance::finished(Slice& slice) {
         compaction_.reset();
         return look_again();
     }
-    if (slice.edit_.log_begun) log_begun_ = *slice.edit_.log_begun;
-    manifest_floor_ = manifest_->contents().log_floor;
+    note_edit(slice.edit_);
     install(*slice.task_);
 }
 

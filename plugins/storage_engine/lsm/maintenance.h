@@ -29,6 +29,21 @@ struct MaintenanceFigures {
     std::uint64_t compacted_bytes = 0;  ///< written by compactions
     std::uint64_t read_bytes = 0;       ///< read by compactions
     std::uint64_t forgotten = 0;        ///< entries that left for good
+    std::uint64_t loads = 0;
+    std::uint64_t loaded_bytes = 0;
+};
+
+/// A bulk load from its beginning until it is destroyed.
+struct OpenLoad {
+    TableId table;
+    TokenRange tokens;
+
+    // A worker thread uses these two during add(), seal() and the commit.
+    UnlistedFile file;
+    std::optional<BuiltTable> built;  ///< It is set once a load that has entries is sealed.
+
+    std::optional<Error> error;    ///< Why the load cannot be committed.
+    std::uint32_t turns_kept = 0;  ///< How often maintenance will still stand back for the commit.
 };
 
 class Maintenance {
@@ -59,9 +74,20 @@ public:
     std::uint64_t slowdown_percent() const;
     /// The last slice failed for want of room, or the compaction that is due would not fit.
     bool starving() const { return starving_ || picker_.lacks_room(); }
+    /// The time of the latest call of next().
+    WallTime now() const { return now_; }
+
+    void begin_load(OpenLoad& load);
+    /// Removes the load's file unless it has been committed.
+    void end_load(OpenLoad& load);
+    /// Makes the commit fail for every open load that overlaps these tokens of a table, or of all tables if it is {0}.
+    void cancel_loads(TableId table, TokenRange tokens);
+    /// See BulkLoad::commit.
+    std::unique_ptr<Work> commit_load(OpenLoad& load);
 
 private:
     class Slice;
+    class LoadCommit;
     struct Task;
 
     std::uint64_t unflushed_percent() const;
@@ -74,6 +100,7 @@ private:
     void start_compaction(std::optional<Compaction> found, WallTime now);
     RewritePlan plan_for(WallTime now, bool trusts_clock, std::optional<WallTime> made);
     PurgePermits permits_that_count();
+    Edit base_edit() const;
     Edit edit_for(const Task& task) const;
     void find_old_segments();
     std::uint64_t log_floor() const;
@@ -86,6 +113,12 @@ private:
     void drop_spent_range_tombstones();
     void note_memtable_age(WallTime now);
 
+    std::optional<std::uint32_t> level_for(const OpenLoad& load) const;
+    bool keeps_turn_for_load();
+    void install_load(std::uint32_t level, const TablePtr& file);
+
+    void end_turn();
+    void note_edit(const Edit& edit);
     void finished(Slice& slice);
     void miss(Slice& slice);
     void install(const Task& task);
@@ -104,7 +137,14 @@ private:
     std::uint64_t manifest_bytes_ = 0;
     std::uint64_t log_begun_ = 0;       ///< the highest segment the manifest knows of
     std::uint64_t manifest_floor_ = 0;  ///< The first segment that a start would replay.
-    bool busy_ = false;
+    bool busy_ = false;                 ///< A slice or the commit of a load exists.
+    WallTime now_;
+    std::vector<OpenLoad*> loads_;
+    /// Files whose loads were cancelled while the manifest was being edited. The next edit removes them again.
+    std::vector<TablePtr> retracted_;
+    std::optional<WallTime> last_load_;
+    bool was_load_last_ = false;    ///< Maintenance has had no turn since the latest commit of a load.
+    bool was_turned_away_ = false;  ///< It asked for one during that commit.
     bool look_ = true;
     WallTime looked_;
     std::size_t permits_since_look_ = 0;

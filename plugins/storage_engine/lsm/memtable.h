@@ -36,6 +36,10 @@ public:
         /// What the engine holds besides of the key, all of it older, adds nothing to it: found by a look at all of it.
         mutable std::atomic<bool> whole;
         bool lives;  ///< has a value, whether or not it has expired
+        /// Whether `whole` still holds, given Version::loaded_at.
+        bool is_whole(Sequence loaded_at) const {
+            return sequence > loaded_at && whole.load(std::memory_order_relaxed);
+        }
         View entry() const { return View(reinterpret_cast<const char*>(this + 1), size); }
     };
     struct Node;

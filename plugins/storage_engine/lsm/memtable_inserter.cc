@@ -3,9 +3,9 @@
 namespace ashlar::lsm {
 
 Result<void> MemtableInserter::prepare(Memtable& memtable, std::span<const Write> batch, Sequence first,
-                                       const RangeTombstones& range_tombstones, Sequence seen) {
-    // What was applied since lies in this memtable.
-    const bool saw_the_others = seen != 0 && memtable.first() <= seen + 1;
+                                       const RangeTombstones& range_tombstones, Sequence seen, Sequence loaded_at) {
+    // What was applied since lies in this memtable, and nothing was loaded since.
+    const bool saw_the_others = seen != 0 && memtable.first() <= seen + 1 && loaded_at <= seen;
     nodes_.clear();
     for (const Write& write : batch) {
         Memtable::Node* node = memtable.claim(write.key);
@@ -20,7 +20,7 @@ Result<void> MemtableInserter::prepare(Memtable& memtable, std::span<const Write
                 for (Memtable::Node* begun : nodes_) Memtable::pending(begun) = nullptr;
                 return joined.error();
             }
-            pending = memtable.make(sequence, *joined, held->whole.load(std::memory_order_relaxed));
+            pending = memtable.make(sequence, *joined, held->is_whole(loaded_at));
         }
         nodes_.push_back(node);
     }

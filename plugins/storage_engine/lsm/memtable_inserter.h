@@ -19,7 +19,7 @@ public:
     /// Writes take the sequences from `first` on. Each has all that the engine held of its key after `seen` writes (0:
     /// that is not known), and is joined with newer ones only. On failure (a malformed entry) nothing is prepared.
     Result<void> prepare(Memtable& memtable, std::span<const Write> batch, Sequence first,
-                         const RangeTombstones& range_tombstones, Sequence seen = 0);
+                         const RangeTombstones& range_tombstones, Sequence seen = 0, Sequence loaded_at = 0);
     /// Makes what was prepared visible.
     void publish(Memtable& memtable);
 

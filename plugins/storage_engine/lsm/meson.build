@@ -47,5 +47,7 @@ plugin_sources = files(
   'tuning.cc',
   'version.cc',
   'read_retries.cc',
+  'bulk_load.cc',
+  'maintenance_load.cc',
 )
 plugin_deps = [lz4]

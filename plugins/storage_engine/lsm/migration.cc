@@ -83,7 +83,7 @@ Migration::Migration(EngineContext& context, Manifest& manifest, Meter& meter)
       total_bytes_(old_bytes(old_)),
       level_(output_level()),
       // The start has raised this sequence above that of every range tombstone, and they are all applied here.
-      provenance_{0, manifest.contents().flushed, WallTime{0}},
+      provenance_{1, manifest.contents().flushed, WallTime{0}},
       migrated_bytes_(meter.counter("lsm_migrated_bytes")) {
     meter.counter("lsm_migration_bytes").set(static_cast<std::int64_t>(total_bytes_));
 }

@@ -25,7 +25,14 @@ void append(std::vector<T>& to, std::vector<T>&& from) {
 
 }  // namespace
 
+void UnlistedFile::remove(Disk& disk) {
+    builder.reset();
+    if (!path.empty()) (void)disk.remove(path);
+}
+
 void ObsoleteFiles::carry_out(Disk& disk) {
+    for (UnlistedFile& file : unlisted) file.remove(disk);
+    unlisted.clear();
     for (TablePtr& table : tables) {
         std::string name = table->name();
         table.reset();
@@ -39,6 +46,7 @@ void ObsoleteFiles::carry_out(Disk& disk) {
 
 ObsoleteFiles Graveyard::collect() {
     ObsoleteFiles out;
+    out.unlisted.swap(waiting_.unlisted);
     out.tables = unused(waiting_.tables);
     out.memtables = unused(waiting_.memtables);
     out.segments = std::move(waiting_.segments);
@@ -47,6 +55,7 @@ ObsoleteFiles Graveyard::collect() {
 }
 
 void Graveyard::give_back(ObsoleteFiles&& obsolete) {
+    append(waiting_.unlisted, std::move(obsolete.unlisted));
     append(waiting_.tables, std::move(obsolete.tables));
     append(waiting_.memtables, std::move(obsolete.memtables));
     append(waiting_.segments, std::move(obsolete.segments));

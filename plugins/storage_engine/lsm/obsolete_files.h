@@ -10,22 +10,34 @@
 #include <vector>
 
 #include "ashlar/disk.h"
+#include "table_builder.h"
 #include "version.h"
 
 namespace ashlar::lsm {
 
+/// The file of a load, as long as no manifest names it.
+struct UnlistedFile {
+    std::string path;                       ///< It is empty if there is no file.
+    std::unique_ptr<TableBuilder> builder;  ///< It keeps the file open until the load is sealed.
+
+    /// Closes and removes the file, on a worker thread.
+    void remove(Disk& disk);
+};
+
 struct ObsoleteFiles {
+    std::vector<UnlistedFile> unlisted;   ///< of abandoned loads
     std::vector<TablePtr> tables;         ///< to be closed and removed
     std::vector<MemtablePtr> memtables;   ///< to be freed
     std::vector<std::uint64_t> segments;  ///< of the log, to be removed
 
-    bool empty() const { return tables.empty() && memtables.empty() && segments.empty(); }
+    bool empty() const { return unlisted.empty() && tables.empty() && memtables.empty() && segments.empty(); }
     /// Lane. What cannot be removed is left for the next start.
     void carry_out(Disk& disk);
 };
 
 class Graveyard {
 public:
+    void bury(UnlistedFile file) { waiting_.unlisted.push_back(std::move(file)); }
     void bury(TablePtr table) { waiting_.tables.push_back(std::move(table)); }
     void bury(MemtablePtr memtable) { waiting_.memtables.push_back(std::move(memtable)); }
     void bury(std::uint64_t segment) { waiting_.segments.push_back(segment); }

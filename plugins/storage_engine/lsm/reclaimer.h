@@ -22,6 +22,7 @@ struct Situation {
     WallTime now;
     std::uint64_t free_bytes = 0;  ///< including the reserve
     bool is_disk_short = false;    ///< The disk is nearly full, or full.
+    bool is_loading = false;       ///< A bulk load was committed a short while ago, so more are likely to follow.
 
     GainEstimator gains() const { return {version, permits, applied, unflushed, now}; }
 };

@@ -66,7 +66,8 @@ private:
     void begin_state();
     void drop_outputs();
     void clean_up();
-    void reserve_sequences();
+    void note_visible_tables();
+    Sequence highest_sequence() const;
 
     EngineContext& context_;
     Random& random_;
@@ -106,11 +107,13 @@ Result<Recovered> Recovery::run() {
                                done.error().detail);
         const Error cause = done.error();
         if (auto again = replay(false); !again) return again.error();
+        for (const Sequence highest = highest_sequence(); out_.state->applied < highest;) out_.state->skip_sequence();
         out_.manifest = std::make_unique<Manifest>(context_.disk, "", context_.directory, random_.next(), contents_,
                                                    context_.next_file, context_.tuning.manifest_bytes);
         // The end of the old log may never have been synced, and cannot be now: no record may follow it that is.
         if (!out_.state->version->frozen.empty()) out_.state->flush_waits = waiting(cause);
     }
+    note_visible_tables();
     clean_up();
     out_.state->see_space(context_.disk.free_bytes());
     return std::move(out_);
@@ -155,7 +158,6 @@ Result<void> Recovery::open_tables() {
     Version version;
     version.range_tombstones = std::make_shared<const RangeTombstones>(contents_.retired.range_tombstones);
     std::array<std::vector<TablePtr>, level_count> levels;
-    std::set<TableId> tables;
     for (const auto& [number, listed] : contents_.tables) {
         const auto& [level, facts] = listed;
         auto table = Table::open(context_, facts);
@@ -164,8 +166,6 @@ Result<void> Recovery::open_tables() {
             context_.log.write(LogLevel::error,
                                "reads from this SSTable will fail until it is repaired: " + (*table)->broken()->detail);
         levels[level].push_back(std::move(*table));
-        for (const Portion& portion : facts.portions)
-            if (!version.range_tombstones->hides_all(facts, portion)) tables.insert(portion.table);
     }
     for (std::size_t level = 0; level < level_count; ++level) {
         version.insert(level, levels[level]);
@@ -173,7 +173,6 @@ Result<void> Recovery::open_tables() {
             return fail(Code::corrupt,
                         kit::text("the manifest lists overlapping SSTables in level ", level, damage_advice));
     }
-    version.tables.assign(tables.begin(), tables.end());
     version.count_bytes();
     opened_ = std::make_shared<const Version>(std::move(version));
     return {};
@@ -274,7 +273,7 @@ Result<void> Recovery::settle_on_disk() {
     // The first segment is made now, so that the manifest can name it and its loss would be noticed.
     if (auto done = s.log->begin(s.buffer.segment_header()); !done) return done;
     s.segments = s.log->segments();
-    reserve_sequences();
+    s.applied = highest_sequence();
     s.synced = s.written = s.applied;
     s.active = context_.make_memtable(s.buffer.segment(), s.applied + 1);
     Edit edit;
@@ -293,13 +292,25 @@ Result<void> Recovery::settle_on_disk() {
 
 /// No sequence that a retirement or a file carries is given again, even if the log behind it was lost: a file whose
 /// sequence is ahead of the next retirement's would not be hidden by it.
-void Recovery::reserve_sequences() {
-    State& s = *out_.state;
+Sequence Recovery::highest_sequence() const {
+    const State& s = *out_.state;
+    Sequence highest = s.applied;
     for (const auto& level : s.version->levels)
-        for (const TablePtr& table : level) s.applied = std::max(s.applied, table->facts().through);
-    for (const RangeTombstone& h : s.retired.range_tombstones) s.applied = std::max(s.applied, h.sequence);
-    for (const auto& [number, facts] : contents_.old.files) s.applied = std::max(s.applied, facts.through);
-    for (const auto& [table, permit] : s.retired.permits.all()) s.applied = std::max(s.applied, permit.given);
+        for (const TablePtr& table : level) highest = std::max(highest, table->facts().through);
+    for (const RangeTombstone& h : s.retired.range_tombstones) highest = std::max(highest, h.sequence);
+    for (const auto& [number, facts] : contents_.old.files) highest = std::max(highest, facts.through);
+    for (const auto& [table, permit] : s.retired.permits.all()) highest = std::max(highest, permit.given);
+    return highest;
+}
+
+/// This comes after the replay, because the log may have the drop of a table that was then loaded again.
+void Recovery::note_visible_tables() {
+    Version next = *out_.state->version;
+    for (const auto& level : opened_->levels)
+        for (const TablePtr& file : level)
+            for (const Portion& portion : file->facts().portions)
+                if (!next.range_tombstones->hides_all(file->facts(), portion)) next.add_table(portion.table);
+    out_.state->publish(std::move(next));
 }
 
 void Recovery::drop_outputs() {

@@ -28,7 +28,7 @@ void Rewrite::begin() {
         for (const auto& [table, nodes] : nodes_.emplace_back(memtable->nodes_by_table())) tables_left_[table];
     }
     for (const TablePtr& file : inputs()) {
-        provenance_.oldest = std::min(provenance_.oldest, file->facts().oldest);
+        provenance_.oldest = std::min(provenance_.oldest, std::max<Sequence>(file->facts().oldest, 1));
         inputs_.push_back(file.get());
         for (const Portion& portion : file->facts().portions)
             if (plan_.from.table <= portion.table && portion.table <= plan_.to.table)

@@ -129,28 +129,35 @@ void State::note_used(std::span<const Write> batch) {
     for (const Write& write : batch) {
         if (version->may_hold(write.key.table)) continue;
         Version next = *version;
-        next.tables.insert(std::ranges::lower_bound(next.tables, write.key.table), write.key.table);
+        next.add_table(write.key.table);
         publish(std::move(next));
     }
 }
 
 void State::add_retirement(const Retirement& retirement, Sequence sequence) {
     if (!retirement.whole) {
-        retired.permits.add(retirement.table, {retirement.tokens, retirement.forget_before, sequence});
+        if (retirement.forget_before.us != 0)
+            retired.permits.add(retirement.table, {retirement.tokens, retirement.forget_before, sequence});
         return;
     }
     // What was permitted for data that goes says nothing of data that comes later.
     retired.permits.clear(retirement.table, retirement.tokens);
     const auto is_retired = [&](TableId table) { return retirement.table == TableId{} || retirement.table == table; };
+    // When the log is replayed, the manifest may already have later range tombstones, which hide a file loaded since.
     std::erase_if(retired.range_tombstones, [&](const RangeTombstone& h) {
         return retirement.tokens.first <= h.tokens.first && h.tokens.last <= retirement.tokens.last &&
-               is_retired(h.table);
+               is_retired(h.table) && h.file == 0 && h.sequence <= sequence;
     });
     retired.range_tombstones.push_back(RangeTombstone{sequence, retirement.tokens, retirement.table});
     Version next = *version;
     if (retirement.tokens == TokenRange{}) std::erase_if(next.tables, is_retired);
     next.range_tombstones = std::make_shared<const RangeTombstones>(retired.range_tombstones);
     publish(std::move(next));
+}
+
+Sequence State::skip_sequence() {
+    buffer.add_retirement(Retirement{TokenRange{0, 0}, TableId{}, false, WallTime{0}}, ++applied);
+    return applied;
 }
 
 void State::publish_range_tombstones() {

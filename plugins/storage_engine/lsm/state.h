@@ -98,6 +98,8 @@ struct State {
     /// Takes a retirement in, as of a sequence.
     void add_retirement(const Retirement& retirement, Sequence sequence);
     void publish_range_tombstones();
+    /// Takes the next sequence without a write. The commit log has no gaps, so it gets a permit that allows nothing.
+    Sequence skip_sequence();
 };
 
 }  // namespace ashlar::lsm

@@ -26,6 +26,9 @@ public:
     bool sync_failed() const { return sync_failed_; }
     const std::string& path() const { return path_; }
     std::uint64_t bytes() const { return offset_ + blocks_.bytes(); }
+    /// The part of bytes() that has not been handed to the file yet.
+    std::uint64_t unwritten_bytes() const { return out_.size() + blocks_.bytes(); }
+    EntryKey last_key() const { return facts_.last.view(); }
     TableId last_table() const { return facts_.last.table; }
 
 private:

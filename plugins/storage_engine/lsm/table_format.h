@@ -38,6 +38,9 @@ struct Provenance {
     Sequence oldest = 0;   ///< None of its entries was written before this sequence.
     Sequence through = 0;  ///< where the engine stood when it was planned: see range_tombstones.h
     WallTime made{0};      ///< The time from which its age counts, by the wall clock of maintain().
+
+    /// Whether the file was written by a bulk load, whose entries can be of any age.
+    bool is_loaded() const { return oldest == 0; }
 };
 
 /// What is known of a table file without reading it.

@@ -4,8 +4,18 @@
 
 namespace ashlar::lsm {
 
-std::size_t Version::flushed_tables() const {
-    return static_cast<std::size_t>(std::ranges::count_if(levels[0], [](const TablePtr& t) { return !t->damaged(); }));
+std::size_t Version::flushed_tables(const Tuning& tuning) const {
+    std::uint64_t eighths = 0;
+    for (const TablePtr& file : levels[0]) {
+        if (file->damaged()) continue;
+        const TableFacts& facts = file->facts();
+        eighths += facts.is_loaded() ? std::clamp<std::uint64_t>(8 * facts.file_bytes / tuning.table_bytes, 1, 8) : 8;
+    }
+    return eighths / 8;
+}
+
+void Version::add_table(TableId table) {
+    if (!may_hold(table)) tables.insert(std::ranges::lower_bound(tables, table), table);
 }
 
 bool conceals(const RangeTombstone& range_tombstone, const Table& table) {
@@ -35,7 +45,12 @@ std::span<const TablePtr> files_between(std::span<const TablePtr> level, const O
 }
 
 void Version::count_bytes() {
-    for (std::size_t level = 0; level < level_count; ++level) level_bytes[level] = bytes_of(levels[level]);
+    level_bytes = loaded_bytes = {};
+    for (std::size_t level = 0; level < level_count; ++level)
+        for (const TablePtr& file : levels[level]) {
+            level_bytes[level] += file->facts().file_bytes;
+            if (file->facts().is_loaded()) loaded_bytes[level] += file->facts().file_bytes;
+        }
 }
 
 const Table* Version::table_for(std::size_t level, const EntryKey& key) const {

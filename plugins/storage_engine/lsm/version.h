@@ -12,6 +12,7 @@
 #include "memtable.h"
 #include "range_tombstones.h"
 #include "table_reader.h"
+#include "tuning.h"
 
 namespace ashlar::lsm {
 
@@ -38,13 +39,18 @@ struct Version {
     /// Level 0 is in any order. The deeper ones are in the order of the tree, and their files do not overlap.
     std::array<std::vector<TablePtr>, level_count> levels;
     std::array<std::uint64_t, level_count> level_bytes{};  ///< Whoever changes `levels` calls count_bytes().
+    std::array<std::uint64_t, level_count> loaded_bytes{};  ///< The part of that which is in loaded files.
     RangeTombstonesPtr range_tombstones = std::make_shared<const RangeTombstones>();
     std::vector<TableId> tables;  ///< those that may have entries, in ascending order
+    /// The sequence at which the latest load became visible. It voids the `whole` marks of all earlier entries.
+    Sequence loaded_at = 0;
 
     void count_bytes();
     bool may_hold(TableId table) const { return std::ranges::binary_search(tables, table); }
-    /// The number of SSTables in level 0 that wait for compaction, which excludes the damaged ones.
-    std::size_t flushed_tables() const;
+    void add_table(TableId table);
+    /// The number of SSTables in level 0 that wait for compaction, which excludes the damaged ones. Up to eight small
+    /// loaded files count as one, because few reads meet more than one of them.
+    std::size_t flushed_tables(const Tuning& tuning) const;
     /// The one table of a level below 0 that may hold the key, or nullptr.
     const Table* table_for(std::size_t level, const EntryKey& key) const;
     /// The files of a level that may have entries in these tokens of a table, which in level 0 are all of them.

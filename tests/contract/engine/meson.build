@@ -2,7 +2,7 @@
 # ASHLAR_BRIEF=1 shorter.
 engine_suite = executable('engine_suite',
   'basics_test.cc', 'checkpoint_test.cc', 'crash_test.cc', 'damage_test.cc', 'engine_test.cc', 'fault_test.cc', 'model_test.cc', 'plain_log.cc', 'engines.cc', 'resolver_test.cc', 'retire_test.cc', 'rig.cc', 'scan_test.cc', 'script.cc', 'settings.cc', 'slot_entry.cc', 'suite_test.cc', 'threads_test.cc', 'witness.cc', 'works_test.cc', '../main.cc', 'space_test.cc',
-  'cost_test.cc', 'many_tables_test.cc', 'read_error_test.cc',
+  'cost_test.cc', 'many_tables_test.cc', 'read_error_test.cc', 'load_test.cc',
   dependencies: [all_static_plugins, plugin_cores['storage_engine/memory'], plugin_cores['storage_engine/lsm'], faulty_disk, gtest, threads],
   include_directories: include_directories('../../..'), cpp_pch: 'pch/gtest_and_contract.h',
   install: true, install_dir: suite_dir)
