@@ -62,7 +62,7 @@ void fields(Io& io, M& m, const WriteRequest*) {
     io.mode(m.sync);
     io.word(m.absent.value);
     io.span(m.left);
-    if (io.speaks(protocol_of_early_writes)) io.flag(m.is_early_copy);
+    io.speaks(protocol_of_early_writes) ? io.flag(m.is_early_copy) : io.lacks(m.is_early_copy);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const WriteResponse*) {

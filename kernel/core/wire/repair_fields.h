@@ -69,7 +69,7 @@ void fields(Io& io, M& m, const FetchRequest*) {
     io.bytes(m.after_key);
     io.u32(m.entries_max);
     slices_fields(io, m.only);
-    if (io.speaks(protocol_of_early_writes)) io.flag(m.may_compress);
+    io.speaks(protocol_of_early_writes) ? io.flag(m.may_compress) : io.lacks(m.may_compress);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const FetchResponse*) {
@@ -81,7 +81,7 @@ void fields(Io& io, M& m, const FetchResponse*) {
     io.bytes(m.through_key);
     io.u32(m.too_large);
     io.u32(m.load_milli);
-    if (!io.speaks(protocol_of_early_writes)) return;
+    if (!io.speaks(protocol_of_early_writes)) return io.lacks(m.compressed);
     io.bytes(m.compressed.block);
     io.u32(m.compressed.decoded_bytes);
 }
