@@ -13,4 +13,5 @@ kernel_sources += files(
   'scan/page_token.cc', 'scan/range_read.cc', 'scan/range_reader.cc', 'scan/scan_plan.cc', 'scan/scan_work.cc',
   'scan/scanned_entries.cc', 'slow/client_names.cc', 'slow/late_responses.cc', 'slow/slow_requests.cc', 'touch/touch.cc',
   'versions/client_context.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
+  'coordinator/write/early_copies.cc',
 )

@@ -13,6 +13,9 @@
 namespace ashlar::request {
 namespace {
 
+constexpr const char* received_copies_help =
+    "Copies of new writes that this node received as a future replica of their keys, by result.";
+
 /// Fails if one key's entry of this size is too large for a response.
 Result<void> check_travels(std::uint64_t bytes) {
     if (bytes <= wire::entry_bytes_max) return {};
@@ -31,6 +34,7 @@ ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFe
       fence_(fence),
       engine_(engine),
       ranges_(ranges),
+      syncs_(syncs),
       members_(members),
       entries_(catalogue, stamps),
       requests_(requests),
@@ -42,6 +46,8 @@ ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFe
       relayed_(meter.metric("ashlar_relayed_writes_total",
                             "Writes from other data centres that this node relayed to local replicas.",
                             "replica_writes_relayed")),
+      stored_copies_(meter.metric(R"(ashlar_early_copies_received_total{result="stored"})", received_copies_help)),
+      dropped_copies_(meter.metric(R"(ashlar_early_copies_received_total{result="dropped"})", received_copies_help)),
       replica_(engine, works, syncs, hints, memory, *this),
       memory_(memory) {}
 
@@ -95,6 +101,8 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ReadRe
 }
 
 bool ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::WriteRequest& ask) {
+    if (ask.is_early_copy) [[unlikely]]
+        return hear_early_copy(turn, from, ask);
     auto table = admit(turn, from, ask.epoch, ask.key.table, TokenRange{ask.key.token, ask.key.token});
     Result<void> fit;
     if (!table)
@@ -109,6 +117,22 @@ bool ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::WriteR
     catalogue_.loads().write(ask.key, ask.entry.size());
     keep(turn, **table, LocalWrite{id, ask.key, ask.entry, ask.sync, ask.absent});
     return true;
+}
+
+bool ReplicaServer::hear_early_copy(const port::Turn& turn, NodeId from, const wire::WriteRequest& copy) {
+    const EntryKey& key = copy.key;
+    const auto table = admit(turn, from, copy.epoch, key.table, TokenRange{key.token, key.token});
+    const bool is_admitted = table && entries_.check(turn, **table, copy.entry);
+    // Leftover data is cleaned up once after each change of the ring, so a copy that was stored for a cancelled plan
+    // would stay and block tombstone purges. While the engine is slowing clients down, it is kept for their writes.
+    const bool is_wanted = is_admitted &&
+                           std::ranges::count((*table)->placement->holders(key.token), catalogue_.self()) != 0 &&
+                           !(syncs_.delays_writes() && waiting() != 0);
+    const Write write{key, copy.entry};
+    const bool is_stored = is_wanted && engine_.apply(std::span<const Write>(&write, 1));
+    if (is_stored) syncs_.note(turn, Sync::interval);
+    (is_stored ? stored_copies_ : dropped_copies_).add();
+    return is_admitted;
 }
 
 void ReplicaServer::keep(const port::Turn& turn, const tables::ServedTable& table, const LocalWrite& ask) {

@@ -29,7 +29,7 @@ public:
                   const port::Limits& limits, Meter& meter);
 
     void hear(const port::Turn& turn, NodeId from, const wire::ReadRequest& ask);
-    /// Returns whether the write was admitted. `from` gets a response in either case.
+    /// Returns whether the write was admitted. `from` gets a response in either case, except to an early copy.
     bool hear(const port::Turn& turn, NodeId from, const wire::WriteRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::ScanRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::PushHint& hint);
@@ -66,6 +66,8 @@ private:
                    const Waits& waits);
     /// Writes an entry that was admitted and checked. The response follows when it is as durable as requested.
     void keep(const port::Turn& turn, const tables::ServedTable& table, const LocalWrite& ask);
+    /// Stores a write of which this node is a future replica (coordinator/write/early_copies.h), or drops it.
+    bool hear_early_copy(const port::Turn& turn, NodeId from, const wire::WriteRequest& copy);
     void remember_request_ids(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key,
                               View entry);
     /// Whether there is room for one more request to this table.
@@ -84,6 +86,7 @@ private:
     const tables::EpochFence& fence_;
     StorageEngine& engine_;
     RangeReader& ranges_;
+    tables::GroupCommit& syncs_;
     member::Members& members_;
     tables::EntryCheck entries_;
     RequestMemory& requests_;
@@ -91,6 +94,8 @@ private:
     Meter::Counter& served_;
     Meter::Counter& refused_;
     Meter::Counter& relayed_;
+    Meter::Counter& stored_copies_;
+    Meter::Counter& dropped_copies_;
     LocalReplica replica_;
     MemoryPools& memory_;
     base::Slab<Asked> asked_;

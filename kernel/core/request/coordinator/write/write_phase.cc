@@ -34,6 +34,8 @@ void WritePhase::begin(const port::Turn& turn, Operation& op, View entry, Sequen
     }
     write_to_others(turn, op);
     if (!kept) replace_own_copy(turn, op, kept.error());
+    if (context_.catalogue.topology().moves()) [[unlikely]]
+        early_copies_.send(turn, op);
     conclude(turn, op);
 }
 

@@ -4,6 +4,7 @@
 
 #include "request/coordinator/forward/forwarder.h"
 #include "request/coordinator/reply/replies.h"
+#include "request/coordinator/write/early_copies.h"
 #include "request/replica/local_replica.h"
 #include "tables/group_commit.h"
 #include "tables/hint_store.h"
@@ -23,6 +24,7 @@ public:
           hints_(hints),
           forwarder_(forwarder),
           replies_(replies),
+          early_copies_(context, meter),
           far_copies_(meter.metric("ashlar_cross_datacentre_writes_total",
                                    "Copies of writes sent to other data centres.", "cross_datacentre_writes",
                                    "request_far_copies")) {}
@@ -81,6 +83,7 @@ private:
     tables::HintStore& hints_;
     Forwarder& forwarder_;
     Replies& replies_;
+    EarlyCopies early_copies_;
     Meter::Counter& far_copies_;
 };
 
