@@ -12,7 +12,6 @@
 #include "kit/machine_word.h"
 #include "kit/text.h"
 #include "server/planning/capacity_need.h"
-#include "server/planning/copy_bytes.h"
 
 namespace ashlar::server {
 namespace {
@@ -97,7 +96,7 @@ public:
           window_(std::min(average_most, Duration{rules.short_for.us / 3})) {
         for (const CapacitySample& latest : history.last(Duration{0}, window_)) now_ = latest;
         const std::uint64_t share = now_.data_bytes / std::max(have_, 1u);
-        time_to_serve_ = rules.machine_time + seconds(static_cast<std::int64_t>(share / bytes_a_second));
+        time_to_serve_ = rules.machine_time + seconds(static_cast<std::int64_t>(group.rate.seconds_for(share)));
         short_for_ = std::max(rules.short_for, Duration{time_to_serve_.us / 10});
         ample_for_ = std::max(rules.ample_for, Duration{time_to_serve_.us * 3});
         // A peak that returns soon after each removal, such as an hourly job, is cheaper to wait for than to follow.
@@ -290,7 +289,8 @@ private:
         }
         const std::string then =
             group_.waiting.empty()
-                ? kit::text("A new ", unit(), " would receive its data in about ", time_text(time_to_serve_))
+                ? kit::text("A new ", unit(), " would receive its data in about ", time_text(time_to_serve_),
+                            group_.rate.is_measured ? "" : " (at an assumed rate, as none has been measured yet)")
                 : kit::text(group_.waiting.front(), " is waiting to join: ashlar cluster plan --join ",
                             group_.waiting.front());
         return conclude(State::lacking, kit::text(advise_growth(lack), ". ", then));

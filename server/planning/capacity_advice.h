@@ -11,6 +11,7 @@
 
 #include "server/planning/capacity.h"
 #include "server/planning/capacity_history.h"
+#include "server/planning/transfer_rate.h"
 
 namespace ashlar::server {
 
@@ -44,6 +45,7 @@ struct CapacityGroup {
     bool moves = false;                ///< Whether partitions are moving anywhere in the cluster.
     /// If set, returns what most of this node's slow requests waited for, or an empty string if it cannot tell.
     std::function<std::string()> slow_cause{};
+    TransferRate rate{};  ///< How fast a new node would receive its data.
 };
 
 /// Counts the units that own keys. A unit is normally a node. If machines run several nodes, a unit is a machine, and

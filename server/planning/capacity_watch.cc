@@ -6,6 +6,7 @@
 #include "access/rights.h"
 #include "balance/ring_plan.h"
 #include "kit/text.h"
+#include "server/planning/copy_bytes.h"
 #include "server/planning/group_notes.h"
 #include "server/planning/named_machines.h"
 
@@ -92,6 +93,7 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
     out.datacentre = datacentre;
     out.moves = agreed().move.any();
     out.slow_cause = slow_cause_;
+    out.rate = transfer_rate(members_.standings());
     const Replication widest = balance::widest_replication(agreed().tables);
     out.replicas = widest.replicas;
     for (const auto& [name, replicas] : widest.per_datacentre)

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/planning/move_estimate.h"
+
 namespace ashlar::server {
 namespace {
 
@@ -13,6 +15,24 @@ std::uint64_t whole_of(std::uint64_t bytes, std::uint32_t ppm) {
 }
 
 }  // namespace
+
+TransferRate transfer_rate(const std::vector<member::MemberStatus>& nodes) {
+    std::vector<std::uint64_t> rates;
+    for (const member::MemberStatus& node : nodes)
+        if (node.entry->received_bytes_per_second != 0) rates.push_back(node.entry->received_bytes_per_second);
+    if (rates.empty()) return {};
+    std::ranges::sort(rates);
+    return {rates[(rates.size() - 1) / 2], true};
+}
+
+void estimate_duration(RingReport& report, std::uint64_t bytes, const TransferRate& rate) {
+    const std::uint64_t copying = rate.seconds_for(bytes);
+    report.seconds = copying + MoveEstimate::handover_seconds;
+    if (rate.is_measured)
+        report.measured_bytes_per_second = rate.bytes_per_second;
+    else if (copying != 0)
+        report.assumed_bytes_per_second = rate.bytes_per_second;
+}
 
 std::uint64_t part_of(std::uint64_t bytes, std::uint32_t ppm) {
     return bytes / ppm_whole * ppm + bytes % ppm_whole * ppm / ppm_whole;

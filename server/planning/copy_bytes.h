@@ -1,13 +1,18 @@
-// Estimates the size of each table from the sizes that the members report. The functions are pure.
+// Estimates the size of each table and the speed of rebalancing from what the members report. The functions are pure.
 #pragma once
 
 #include "balance/load_survey.h"
 #include "server/planning/plan_figures.h"
+#include "server/planning/transfer_rate.h"
 
 namespace ashlar::server {
 
-/// The assumed rate at which a node receives data while it serves clients. It is used only to estimate durations.
-inline constexpr std::uint64_t bytes_a_second = 30'000'000;
+/// Returns the median of the rates that these nodes measured when they last received data, or the assumed rate if none
+/// has measured one.
+TransferRate transfer_rate(const std::vector<member::MemberStatus>& nodes);
+
+/// Sets the duration of a rebalancing whose busiest receiver has yet to get `bytes`, and the rate on which that rests.
+void estimate_duration(RingReport& report, std::uint64_t bytes, const TransferRate& rate);
 
 /// Estimates the size of one copy of each table. The size that each member reports is extrapolated from its share of
 /// the ring. The median of these is used, because some members may still be receiving data and others may still hold

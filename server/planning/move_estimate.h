@@ -12,6 +12,9 @@ namespace ashlar::server {
 
 class MoveEstimate {
 public:
+    /// The time allowed after the copy for handing the partitions over to their new replicas.
+    static constexpr std::uint64_t handover_seconds = 10;
+
     /// Records the share of the ring, in thousandths, that a node has yet to receive.
     void observe(Instant now, NodeId node, std::uint32_t left_milli) {
         if (left_milli == 0) return void(nodes_.erase(node));
@@ -38,11 +41,14 @@ public:
         }
         return longest;
     }
+    /// Returns the largest share of the ring, in thousandths, that a node has yet to receive.
+    std::uint32_t most_left_milli() const {
+        std::uint32_t most = 0;
+        for (const auto& [node, progress] : nodes_) most = std::max(most, progress.left_milli);
+        return most;
+    }
 
 private:
-    /// The time allowed after the copy for handing the partitions over to their new replicas.
-    static constexpr std::uint64_t handover_seconds = 10;
-
     struct Reading {
         Instant at{0};
         std::uint32_t left_milli = 0;

@@ -19,7 +19,8 @@ namespace {
 
 /// Estimates how many bytes each node receives, and how full its disk becomes. The space needed is the larger of the
 /// data's final size on disk and the room that the data first takes up in the commit log.
-void estimate_bytes(RingReport& report, const CopyBytes& copies, const std::map<NodeId, NodeSnapshot>& nodes) {
+void estimate_bytes(RingReport& report, const CopyBytes& copies, const std::map<NodeId, NodeSnapshot>& nodes,
+                    const TransferRate& rate) {
     constexpr std::uint64_t log_most = 128 << 20;
     std::uint64_t bytes = 0, shares = 0, one_copy = 0;
     for (const PlannedNode& node : report.nodes) {
@@ -43,7 +44,7 @@ void estimate_bytes(RingReport& report, const CopyBytes& copies, const std::map<
         node.disk_used_then = disk.used + std::max(stored, std::min(node.receives_bytes, log_most));
     }
     report.least_bytes = report.moved_bytes * 1000 / std::max<std::uint32_t>(report.moved_milli, 1);
-    report.seconds = most / bytes_a_second + 10;
+    estimate_duration(report, most, rate);
 }
 
 /// Fails if a plan that could be committed has a risk that is not allowed. For a mere preview, the risks become
@@ -184,7 +185,7 @@ private:
             node.machine = inputs_.nodes.at(node.node).machine;
         }
         std::ranges::sort(report.nodes, {}, &PlannedNode::name);
-        estimate_bytes(report, out_.copies, inputs_.nodes);
+        estimate_bytes(report, out_.copies, inputs_.nodes, inputs_.rate);
         if (!inputs_.asked.balance) return;
         judge_balance(report, widest_in(now_), widest_in(then), loads_, disks_);
         for (const NodeId node : loads_.unknown)

@@ -36,6 +36,7 @@ struct PlanInputs {
     std::vector<balance::MeasuredNode> measured;
     std::map<NodeId, NodeSnapshot> nodes;
     std::string datacentre;  ///< The data centre of the node that computes the plan.
+    TransferRate rate{};
 };
 
 struct PlanDraft {

@@ -51,7 +51,8 @@ Result<PlanInputs> RingChanges::inputs_of(const RingRequest& asked,
                       balance::served_lists(agreed(), parts_.replicators),
                       measured,
                       std::move(nodes),
-                      parts_.members.self().datacentre};
+                      parts_.members.self().datacentre,
+                      transfer_rate(parts_.members.standings())};
 }
 
 std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const balance::RingEdit& edit) const {
@@ -329,6 +330,20 @@ void RingChanges::pump(const port::Turn& turn) {
             estimate_.observe(observed_at_, member.node, entry->filling_milli + entry->refilling_milli);
 }
 
+/// The estimate follows the progress of the rebalancing. Until there is some, it rests on the rate of earlier ones.
+void RingChanges::estimate_time_left(RingReport& report) const {
+    const TransferRate rate = transfer_rate(parts_.members.standings());
+    if (rate.is_measured) report.measured_bytes_per_second = rate.bytes_per_second;
+    if (!agreed().move.any() || agreed().move.paused) return;
+    report.seconds = estimate_.seconds_left(observed_at_);
+    if (report.seconds != 0 || estimate_.most_left_milli() == 0 || mover_.has_down_member()) return;
+    std::uint64_t stored = 0;
+    for (const Member& member : agreed().members())
+        if (const wire::RosterEntry* entry = parts_.members.entry(member.node)) stored += entry->data_bytes;
+    const std::uint32_t copies = balance::neighbours_of(agreed().tables);
+    estimate_duration(report, part_of(stored / copies, estimate_.most_left_milli() * 1000), rate);
+}
+
 RingReport RingChanges::status() const {
     RingReport out;
     out.epoch = agreed().epoch();
@@ -339,7 +354,7 @@ RingReport RingChanges::status() const {
     out.partitions_moving = progress.partitions;
     out.partitions_joint = progress.joint;
     out.paused = progress.paused;
-    if (agreed().move.any() && !progress.paused) out.seconds = estimate_.seconds_left(observed_at_);
+    estimate_time_left(out);
     out.waits_for = progress.waits_for;
     // Name hung disks first, because the node that the rebalancing waits for may itself be waiting for one of them.
     if (const std::string hung = hung_disks_text(agreed(), parts_.members); agreed().move.any() && !hung.empty())

@@ -73,6 +73,7 @@ private:
     void change(const port::Turn& turn, const port::AdminRequest& request,
                 std::function<Result<void>(ledger::Agreed&)> edit, const Planned* planned = nullptr);
     RingReport status() const;
+    void estimate_time_left(RingReport& report) const;
     /// Sends the report as the reply, omitting the hot keys of tables that the user may not read.
     void send_report(const port::Turn& turn, const port::AdminRequest& request, RingReport report) const;
 

@@ -100,6 +100,8 @@ struct RingReport {
     std::uint64_t least_bytes = 0;  ///< The fewest bytes that must move for the nodes to reach their new shares.
     std::uint32_t moved_milli = 0;  ///< The ratio of `moved_bytes` to `least_bytes`, in thousandths.
     std::uint64_t seconds = 0;      ///< The estimated duration of the rebalancing.
+    std::uint64_t measured_bytes_per_second = 0;  ///< The rate at which nodes last received data, or 0 if unknown.
+    std::uint64_t assumed_bytes_per_second = 0;  ///< If not 0, `seconds` rests on this rate for lack of a measured one.
     /// The largest ratio, in thousandths, of a node's share of the data to the share that its capacity entitles it to.
     std::uint32_t busiest_now = 0;
     std::uint32_t busiest_then = 0;

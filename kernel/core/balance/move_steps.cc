@@ -97,11 +97,16 @@ private:
                     const bool goes_on = keeps_all_copies(span);
                     span.stage = goes_on ? port::MoveStage::switched : port::MoveStage::stable;
                     if (!goes_on) span.towards = port::RingSpan::wanted;
+                    return;
                 }
                 // If the comparison is stuck, return the partition to its old replicas. That is not allowed if a later
                 // plan has superseded this move, because the new replicas may already have served reads.
-                else if (span.towards == port::RingSpan::wanted && (give_up_joint_ || !all_up(holders)))
-                    span.stage = port::MoveStage::stable;
+                if (span.towards != port::RingSpan::wanted) return;
+                if (all_up(holders)) {
+                    if (!give_up_joint_) return;
+                    result_.has_timed_out = true;
+                }
+                span.stage = port::MoveStage::stable;
                 return;
             case port::MoveStage::switched:
                 if (!all_know(holders, span.term)) return;

@@ -35,9 +35,10 @@ using MemberReports = std::map<NodeId, MemberReport>;
 
 struct StepResult {
     bool changed = false;
-    std::string waits_for;     ///< Why a partition cannot advance, preferably naming a node that is down, or empty.
-    std::uint32_t moving = 0;  ///< The partitions that had yet to reach their new replicas before this step.
-    std::uint32_t joint = 0;   ///< The moving partitions whose writes needed a quorum of both old and new replicas.
+    std::string waits_for;       ///< Why a partition cannot advance, preferably naming a node that is down, or empty.
+    std::uint32_t moving = 0;    ///< The partitions that had yet to reach their new replicas before this step.
+    std::uint32_t joint = 0;     ///< The moving partitions whose writes needed a quorum of both old and new replicas.
+    bool has_timed_out = false;  ///< A partition has left the joint stage only because of `give_up_joint`.
 };
 
 /// Advances every moving partition that can take a step now. The caller stores the result as the next epoch if anything

@@ -1,5 +1,6 @@
 #include "balance/ring_mover.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -18,14 +19,20 @@ constexpr Duration look_pause = milliseconds(250);
 /// The minimum interval between progress reports, because hints come and go constantly under load.
 constexpr Duration report_pause = milliseconds(50);
 /// If the rebalancing makes no progress for this long, partitions that write to both old and new replicas return to
-/// their old replicas.
-constexpr Duration joint_longest = seconds(60);
+/// their old replicas. The limit doubles each time that it expires, so that a comparison of any length ends eventually.
+constexpr Duration joint_limit_first = seconds(60);
+/// This only prevents an overflow.
+constexpr std::uint32_t joint_doublings_most = 20;
 /// The list of waiting nodes must be stable for this long, so that nodes that start together are added together.
 constexpr Duration gather = seconds(5);
 
 /// Leaving members stay this long after their last partition has moved, so that the consumers of change feeds can
 /// finish reading their change logs.
 constexpr Duration leaving_members_linger = seconds(5);
+
+Duration joint_limit(std::uint32_t timeouts) {
+    return Duration{joint_limit_first.us << std::min(timeouts, joint_doublings_most)};
+}
 
 bool lingers(const ledger::Agreed& state) {
     return state.has_feed() && state.move.finished_in() && state.members().size() > state.ring.members.size();
@@ -77,10 +84,11 @@ void RingMover::pump(const port::Turn& turn) {
         epoch_ = agreed().epoch();
         since_ = turn.now.steady;
     }
+    if (!agreed().move.any()) joint_timeouts_ = 0;
     if (proposing_ || !drives()) return;
     if (!agreed().move.any()) return add_waiting_nodes(turn);
     if (lingers(agreed()) && turn.now.steady - since_ < leaving_members_linger) return;
-    const bool give_up_joint = turn.now.steady - since_ > joint_longest;
+    const bool give_up_joint = turn.now.steady - since_ > joint_limit(joint_timeouts_);
     auto reports = std::make_shared<const MemberReports>(this->reports());
     ledger::Agreed next = agreed();
     const StepResult found = advance_moves(next, parts_.replicators, *reports, give_up_joint);
@@ -94,11 +102,38 @@ void RingMover::pump(const port::Turn& turn) {
             return fail(Code::conflict, "another cluster change was committed first");
         },
         Instant{},
-        [this](const port::Turn& later, const Result<void>&) {
+        [this, has_timed_out = found.has_timed_out](const port::Turn& later, const Result<void>& outcome) {
             proposing_ = false;
             look_at_ = later.now.steady;
+            if (outcome && has_timed_out) extend_joint_limit();
         },
         {});
+}
+
+void RingMover::extend_joint_limit() {
+    const Duration expired = joint_limit(joint_timeouts_++);
+    parts_.log.write(LogLevel::warn, kit::text("rebalancing could not verify the new replicas within ",
+                                               expired.us / 1'000'000, " s; it tries again with a limit of ",
+                                               joint_limit(joint_timeouts_).us / 1'000'000, " s"));
+}
+
+void RingMover::measure_transfer(Instant now, std::uint32_t missing_milli, const StorageEngine& engine) {
+    const bool is_held_up = missing_milli != 0 && (agreed().move.paused || has_down_member());
+    receive_rate_.observe(now, missing_milli, is_held_up, [&engine] {
+        const std::optional<TableSizes> sizes = engine.table_sizes();
+        if (!sizes) return engine.stats().disk_bytes;
+        std::uint64_t bytes = 0;
+        for (const auto& [table, size] : *sizes) bytes += size.bytes;
+        return bytes;
+    });
+    parts_.members.self().received_bytes_per_second = receive_rate_.bytes_per_second();
+}
+
+bool RingMover::has_down_member() const {
+    return std::ranges::any_of(agreed().members(), [this](const Member& member) {
+        return parts_.members.state(member.node) == PeerState::down &&
+               !std::ranges::binary_search(agreed().move.dead, member.node);
+    });
 }
 
 /// Adds the waiting nodes that have cluster.join: auto. This is called only while no rebalancing is in progress.

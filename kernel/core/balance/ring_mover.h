@@ -13,6 +13,7 @@
 #include "ashlar/partitioner.h"
 #include "balance/load_survey.h"
 #include "balance/move_steps.h"
+#include "balance/receive_rate.h"
 #include "balance/ring_plan.h"
 #include "ledger/changes.h"
 #include "member/members.h"
@@ -49,6 +50,10 @@ public:
     void pump(const port::Turn& turn);
     Instant due() const { return look_at_; }
     MoveProgress progress() const;
+    /// Measures the rate at which this node receives data, and gossips it. Call this about once a second.
+    void measure_transfer(Instant now, std::uint32_t missing_milli, const StorageEngine& engine);
+    /// Whether a member that has not been force-removed is down, which can hold up any transfer.
+    bool has_down_member() const;
     const Parts& parts() const { return parts_; }
     /// Edits `state` so that it begins the rebalancing that gives a table these replicas.
     Result<void> move_replicas(ledger::Agreed& state, TableId table, const Replication& replication) const;
@@ -60,6 +65,7 @@ private:
     bool drives() { return driver() == parts_.members.self().node; }
     void report(const port::Turn& turn);
     MemberReports reports() const;
+    void extend_joint_limit();
     void add_waiting_nodes(const port::Turn& turn);
     void propose_join(const port::Turn& turn, const RingEdit& edit);
 
@@ -80,6 +86,8 @@ private:
     Instant since_{0};             ///< When this node first saw that epoch.
     std::vector<NodeId> waiting_;  ///< The nodes that are waiting to join, unchanged since waiting_since_.
     Instant waiting_since_{0};
+    std::uint32_t joint_timeouts_ = 0;  ///< How often this node has ended a joint stage of this rebalancing early.
+    ReceiveRate receive_rate_;
 };
 
 }  // namespace ashlar::balance

@@ -22,6 +22,8 @@ void keep_omitted_fields(const wire::RosterEntry& known, wire::RosterEntry& newe
     }
     if (!newer.has(wire::Alarm::reported) && newer.incarnation == known.incarnation) newer.alarms = known.alarms;
     if (!newer.resources.is_reported && newer.incarnation == known.incarnation) newer.resources = known.resources;
+    if (newer.received_bytes_per_second == 0 && newer.incarnation == known.incarnation)
+        newer.received_bytes_per_second = known.received_bytes_per_second;
     if (newer.disk != wire::DiskRoom::unsaid) return;
     newer.disk = known.disk;
     newer.disk_free_bytes = known.disk_free_bytes;

@@ -156,6 +156,8 @@ void Node::Components::publish_load() {
     self.counters = dots.leased();
     self.convergence_age = anti_entropy.oldest();
     const std::uint32_t missing_milli = missing.missing_milli();
+    // The rate of a transfer is measured from its very beginning to its very end.
+    if ((missing_milli == 0) != (self.refilling_milli + self.filling_milli == 0)) disk_look = Instant{0};
     const bool comes = missing_milli != 0 && lacks_only_incoming();
     self.refilling_milli = comes ? 0 : missing_milli;
     self.filling_milli = comes ? missing_milli : 0;
@@ -230,6 +232,7 @@ void Node::Components::check_disk(const port::Turn& turn) {
     if (turn.now.steady < disk_look) return;
     disk_look = turn.now.steady + seconds(1);
     note_disk(parts.engine->stats());
+    ring_mover.measure_transfer(turn.now.steady, missing.missing_milli(), *parts.engine);
 }
 
 void Node::Components::note_disk(const EngineStats& stats) {
