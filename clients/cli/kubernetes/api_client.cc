@@ -1,8 +1,11 @@
 #include "kubernetes/api_client.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
-#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <sstream>
 #include <utility>
 
 #include <boost/asio/connect.hpp>
@@ -11,6 +14,8 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http.hpp>
 
+#include "client/tls_context.h"
+#include "host/security/trusted_cas.h"
 #include "kubernetes/pod_files.h"
 
 namespace ashlar::cli::kubernetes {
@@ -23,16 +28,19 @@ using boost::system::error_code;
 /// The API server stores no object that is larger than about 1.5 MiB.
 constexpr std::uint64_t response_limit_bytes = 4 << 20;
 
-/// Applies the rules of a connection to a node (client/tls_handshake.cc), which cannot be used here because it always
-/// presents a certificate. The trusted CA may be an intermediate one. A host name is sent in the handshake, because
-/// some providers route by it.
-bool expect_host(SSL* ssl, std::string host) {
-    X509_VERIFY_PARAM_set_flags(SSL_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
-    SSL_set_min_proto_version(ssl, TLS1_2_VERSION);
-    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) == 1) return true;
-    // The second call is the macro SSL_set_tlsext_host_name without its C-style cast.
-    return SSL_set1_host(ssl, host.c_str()) == 1 &&
-           SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data()) == 1;
+Result<std::shared_ptr<SSL_CTX>> context_trusting(const std::string& ca_file) {
+    const std::string wrong = "cannot read the CA of the API server from " + ca_file + ": ";
+    std::ifstream file(ca_file, std::ios::binary);
+    if (!file) return failed(wrong + std::strerror(errno));
+    std::ostringstream text;
+    text << file.rdbuf();
+    const auto cas = host::read_certificates(text.str());
+    if (!cas) return failed(wrong + cas.error().detail);
+    if (cas->empty()) return failed(wrong + "it contains no certificate");
+    const auto context = client::new_client_context();
+    if (!context) return failed(context.error().detail);
+    host::trust_cas(**context, *cas);
+    return *context;
 }
 
 }  // namespace
@@ -47,16 +55,15 @@ Result<ApiResponse> send_request(const ApiServer& server, const std::string& met
         return failed("KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set: run this command in a pod");
     const bool is_ipv6 = server.host.find(':') != std::string::npos;
     const std::string authority = (is_ipv6 ? "[" + server.host + "]" : server.host) + ":" + server.port;
-    const std::string token_file = server.account_directory + "/token", ca_file = server.account_directory + "/ca.crt";
+    const std::string token_file = server.account_directory + "/token";
     const std::string token = first_line(token_file);
     if (token.empty() || !std::ranges::all_of(token, [](char one) { return one > ' ' && one < 127; }))
         return failed("cannot read a service account token from " + token_file);
 
-    error_code error;
-    asio::ssl::context tls(asio::ssl::context::tls_client);
-    tls.set_verify_mode(asio::ssl::verify_peer);
-    tls.load_verify_file(ca_file, error);
-    if (error) return failed("cannot read the CA of the API server from " + ca_file + ": " + error.message());
+    const auto context = context_trusting(server.account_directory + "/ca.crt");
+    if (!context) return context.failure();
+    SSL_CTX_up_ref(context->get());  // Asio takes over one reference.
+    asio::ssl::context tls(context->get());
 
     http::request<http::string_body> request(http::string_to_verb(method), path, 11, body);
     request.set(http::field::host, authority);
@@ -72,7 +79,8 @@ Result<ApiResponse> send_request(const ApiServer& server, const std::string& met
 
     asio::io_context io;
     asio::ssl::stream<asio::ip::tcp::socket> stream(io, tls);
-    if (!expect_host(stream.native_handle(), server.host)) return failed(server.host + " is not a host name");
+    if (!client::expect_host(stream.native_handle(), server.host)) return failed(server.host + " is not a host name");
+    error_code error;
     const auto addresses = asio::ip::tcp::resolver(io).resolve(server.host, server.port, error);
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(server.timeout_ms);
     const auto record = [&error](error_code outcome, auto&&...) { error = outcome; };

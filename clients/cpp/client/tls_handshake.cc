@@ -9,6 +9,7 @@
 #include <openssl/x509v3.h>
 
 #include "client/fault.h"
+#include "client/tls_context.h"
 #include "host/security/openssl_handle.h"
 #include "kit/joined.h"
 #include "kit/quoted_word.h"
@@ -22,15 +23,6 @@ struct NodeFlaw {
     std::vector<std::string> addresses;
     int depth = 0;  ///< 0 for the node's own certificate, and more for a CA in its chain
 };
-
-/// Requires that the node's certificate is valid for this host.
-bool expect(SSL* ssl, const std::string& host) {
-    if (is_address(host)) return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) == 1;
-    // This is the macro SSL_set_tlsext_host_name without its C-style cast.
-    std::string name = host;
-    return SSL_set1_host(ssl, host.c_str()) == 1 &&
-           SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data()) == 1;
-}
 
 /// Recognises the names that `ashlar cert` gives to its CAs.
 bool is_of_ashlar_keys(const host::Certificate& one) {
@@ -119,7 +111,7 @@ BIO* new_quiet_writer(int descriptor) {
 std::shared_ptr<SSL> tls_handshake(int descriptor, const std::string& host, const TlsKeys& keys,
                                    const std::function<void(bool)>& wait) {
     std::shared_ptr<SSL> ssl(SSL_new(keys.context()), SSL_free);
-    if (!ssl || SSL_set_rfd(ssl.get(), descriptor) != 1 || (!keys.is_for_own_node() && !expect(ssl.get(), host)))
+    if (!ssl || SSL_set_rfd(ssl.get(), descriptor) != 1 || (!keys.is_for_own_node() && !expect_host(ssl.get(), host)))
         throw Fault(Fault::Kind::unreachable, "OpenSSL rejected the host name " + host);
     SSL_set0_wbio(ssl.get(), new_quiet_writer(descriptor));
     NodeFlaw flaw;

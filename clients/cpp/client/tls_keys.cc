@@ -11,6 +11,7 @@
 #include <openssl/ssl.h>
 
 #include "client/tls_bundle.h"
+#include "client/tls_context.h"
 #include "host/security/credentials.h"
 
 namespace ashlar::client {
@@ -32,15 +33,6 @@ KeyPaths paths_of(const std::string& path) {
     if (files::exists(admin + "/client.key", ignored))
         return {admin + "/client.key", admin + "/client.crt", admin + "/authority.crt"};
     return usual;
-}
-
-Result<std::shared_ptr<SSL_CTX>> new_client_context() {
-    std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
-    if (!context) return fail(Code::io, "cannot initialise OpenSSL: " + host::openssl_reason());
-    SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
-    SSL_CTX_set_mode(context.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-    return context;
 }
 
 }  // namespace

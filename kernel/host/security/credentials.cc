@@ -5,14 +5,11 @@
 
 #include <algorithm>
 
+#include "host/security/trusted_cas.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
 namespace {
-
-BioHandle reader_of(std::string_view text) {
-    return BioHandle(BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
-}
 
 /// A passphrase callback that always fails, because a node cannot prompt for a passphrase.
 int no_password(char*, int, int, void*) {
@@ -20,7 +17,7 @@ int no_password(char*, int, int, void*) {
 }
 
 Result<KeyHandle> read_key(std::string_view text) {
-    const BioHandle in = reader_of(text);
+    const BioHandle in(BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
     KeyHandle out(PEM_read_bio_PrivateKey(in.get(), nullptr, no_password, nullptr));
     if (out) return out;
     const bool is_locked = text.find("ENCRYPTED") != std::string_view::npos;
@@ -30,16 +27,6 @@ Result<KeyHandle> read_key(std::string_view text) {
                     "the private key is protected by a passphrase, which a node cannot enter: remove it with `openssl "
                     "pkey -in FILE -out NEW` and protect the file with its permissions instead");
     return fail(Code::invalid_request, kit::text("no private key in PEM format was found (", reason, ")"));
-}
-
-Result<std::vector<CertificateHandle>> read_certificates(std::string_view text) {
-    const BioHandle in = reader_of(text);
-    std::vector<CertificateHandle> out;
-    while (X509* one = PEM_read_bio_X509(in.get(), nullptr, no_password, nullptr)) out.emplace_back(one);
-    const bool is_whole = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-    const std::string reason = openssl_reason();
-    if (!is_whole) return fail(Code::invalid_request, kit::text("a certificate in the file is corrupt (", reason, ")"));
-    return out;
 }
 
 bool signs_itself(const X509& one) {
@@ -123,10 +110,7 @@ Result<void> Credentials::use_in(SSL_CTX& context) const {
     for (const CertificateHandle& one : path) SSL_CTX_add1_chain_cert(&context, one.get());
     // Without this mode, OpenSSL builds a chain of its own in every handshake and also sends the root CA.
     SSL_CTX_set_mode(&context, SSL_MODE_NO_AUTO_CHAIN);
-    X509_STORE* store = SSL_CTX_get_cert_store(&context);
-    for (const CertificateHandle& one : trusted) X509_STORE_add_cert(store, one.get());
-    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-    ERR_clear_error();
+    trust_cas(context, trusted);
     return {};
 }
 
