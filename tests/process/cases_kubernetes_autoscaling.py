@@ -7,6 +7,7 @@ import glob
 import json
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import unittest
@@ -32,6 +33,23 @@ class Autoscaled(cases_kubernetes.Release):
 
     def told(self):
         return "".join(autoscaler.log() for autoscaler in list(self.kubelet.autoscalers))
+
+    def set_rate(self, rate):
+        os.replace(self.machines.workspace.file("rate.next", str(rate)), self.machines.workspace.file("rate"))
+
+    def start_load(self, rate, **variables):
+        self.set_rate(rate)
+        return self.machines.container(-2, "load", {}, {"volumeMounts": []}, variables).begin(
+            "load", sys.executable, os.path.join(os.path.dirname(__file__), "pod_load.py"), self.machines.workspace.file("rate"), "1500")
+
+    def end_load(self, load):
+        """Asserts that no request has failed, and returns the number of keys that were written."""
+        self.set_rate(0)
+        self.assertEqual(load.process.wait(3 * PATIENCE_S), 0, load.log())
+        totals = json.loads(load.log().splitlines()[-1])
+        self.assertEqual(totals["failures"], [])
+        self.assertGreater(totals["written"], 100)
+        return totals["written"]
 
     def watch_counts(self):
         """Returns a function that lists every number of pods that the StatefulSet has had from now on."""
@@ -64,9 +82,6 @@ class Wave(Autoscaled):
         self.ok("kubectl", "create", "secret", "generic", "nodes", "--from-file=" + self.machines.sources["nodes"])
         return keys + "/client-shop"
 
-    def set_rate(self, rate):
-        os.replace(self.machines.workspace.file("rate.next", str(rate)), self.machines.workspace.file("rate"))
-
     def kill_autoscaler_at_every_step(self):
         """Kills the autoscaler whenever it has logged anything after its first line, so that none takes two steps."""
         while not self.kubelet.closed.wait(0.05):
@@ -81,9 +96,7 @@ class Wave(Autoscaled):
         self.install("--set", "tls.secretName=nodes,zones.enabled=true", path=chart.released(self.machines.workspace.path, "0.15.0"))
         self.assertIn(b"ashlard 0.15.0", self.ashlar("status").stdout)
         counts = self.watch_counts()
-        self.set_rate(LOW)
-        load = self.machines.container(-2, "load", {}, {"volumeMounts": []}, {"ASHLAR_TLS_DIR": client}).begin(
-            "load", sys.executable, os.path.join(os.path.dirname(__file__), "pod_load.py"), self.machines.workspace.file("rate"), "1500")
+        load = self.start_load(LOW, ASHLAR_TLS_DIR=client)
         self.kubelet.spawn(self.kill_autoscaler_at_every_step)
 
         self.refused("autoscaling.enabled=true", "has no node-ashlar-6.pem")
@@ -116,15 +129,74 @@ class Wave(Autoscaled):
         self.assertEqual(len(set(self.racks().values())), 3)
         self.assertEqual(counts(), sorted(counts()[:counts().index(6)]) + sorted(counts()[counts().index(6):], reverse=True))
 
-        self.set_rate(0)
-        self.assertEqual(load.process.wait(PATIENCE_S), 0, load.log())
-        totals = json.loads(load.log().splitlines()[-1])
-        self.assertEqual(totals["failures"], [])
-        self.assertGreater(totals["written"], 100)
+        written = self.end_load(load)
         self.assert_no_key_is_lost()
         for step in "raising the number of pods", "decommissioning", "lowering the number of pods":
             self.assertIn(step, self.told())
-        print("\n%d keys, %d starts of the autoscaler, pods: %s" % (totals["written"], len(self.kubelet.autoscalers), counts()), file=sys.stderr)
+        print("\n%d keys, %d starts of the autoscaler, pods: %s" % (written, len(self.kubelet.autoscalers), counts()), file=sys.stderr)
+
+
+class NoRoom(Autoscaled):
+    def status(self):
+        return self.ashlar("status").stdout.decode()
+
+    def pods(self):
+        return {pod["metadata"]["name"]: pod for pod in self.api.get("pods?labelSelector=app.kubernetes.io/component=node")["items"]}
+
+    def wait_for_a_pod_without_room(self):
+        wait_until("a pod that cannot be scheduled", lambda: "Unschedulable" in json.dumps(self.pods().get("ashlar-4")), 3 * PATIENCE_S)
+
+    def wait_for_replacement(self, former):
+        """Waits until each of these pods has a successor, and all four members are ready."""
+        def is_replaced():
+            pods = self.pods()
+            return self.served() == ["ashlar-%d" % number for number in range(4)] and all(
+                name in pods and pods[name]["metadata"]["uid"] != pod["metadata"]["uid"] for name, pod in former.items())
+        wait_until("the successors of " + ", ".join(former), is_replaced, 3 * PATIENCE_S)
+
+    def test_a_cluster_that_wants_six_pods_and_has_room_for_four_stays_available_and_grows_once_there_is_room(self):
+        self.ok("kubectl", "cordon", "machine-4", "machine-5")
+        self.install("--set", AUTOSCALING)
+        load = self.start_load(HIGH)
+        wait_until("the pod that has room", lambda: len(self.served()) == 4, 4 * PATIENCE_S)
+        wait_until("the reason", lambda: "cannot grow, because Kubernetes has not scheduled ashlar-4 (0/6 nodes are available" in self.status())
+        self.assertIn(b"has not scheduled ashlar-4", self.kubelet.running["ashlar-3"].run("ashlar", "status", "--json").stdout)
+
+        # Each operation begins while a pod is waiting for a machine.
+        self.wait_for_a_pod_without_room()
+        members = {name: pod for name, pod in self.pods().items() if name != "ashlar-4"}
+        self.ok("kubectl", "rollout", "restart", "statefulset/ashlar")
+        self.wait_for_replacement(members)
+        self.assertIn("withdrawing the pods from ashlar-4 on, because a rollout is in progress", self.told())
+
+        self.wait_for_a_pod_without_room()
+        evicted = self.pods()["ashlar-2"]
+        self.ok("kubectl", "drain", evicted["spec"]["nodeName"], "--pod-selector=app.kubernetes.io/component=node", "--delete-emptydir-data",
+                "--timeout=%ds" % (3 * PATIENCE_S))
+        self.ok("kubectl", "uncordon", evicted["spec"]["nodeName"])
+        self.wait_for_replacement({"ashlar-2": evicted})
+
+        # The member loses its machine to the waiting pod, because the autoscaler is too late.
+        self.wait_for_a_pod_without_room()
+        restarted, autoscaler = self.pods()["ashlar-0"], self.kubelet.autoscalers[-1].process
+        autoscaler.send_signal(signal.SIGSTOP)
+        self.addCleanup(autoscaler.send_signal, signal.SIGCONT)
+        self.ok("kubectl", "cordon", restarted["spec"]["nodeName"])
+        self.ok("kubectl", "delete", "pod", "ashlar-0")
+        wait_until("the member's new pod", lambda: "Unschedulable" in json.dumps(self.pods().get("ashlar-0")))
+        self.ok("kubectl", "uncordon", restarted["spec"]["nodeName"])
+        wait_until("the machine's new pod", lambda: any(pod["spec"].get("nodeName") == restarted["spec"]["nodeName"] for pod in self.pods().values()))
+        autoscaler.send_signal(signal.SIGCONT)
+        self.wait_for_replacement({"ashlar-0": restarted})
+        self.assertEqual(len(self.racks()), 4)
+
+        self.ok("kubectl", "uncordon", "machine-4", "machine-5")
+        wait_until("six members", lambda: len(self.served()) == 6, 5 * PATIENCE_S)
+        wait_until("the reason to go", lambda: "has not scheduled" not in self.status())
+        written = self.end_load(load)
+        self.assertTrue(all(has_quorum for _, has_quorum in self.settle()))
+        self.assert_no_key_is_lost()
+        print("\n%d keys\n%s" % (written, self.told()), file=sys.stderr)
 
 
 class NumberOfPods(Autoscaled):

@@ -10,6 +10,8 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr std::size_t message_bytes_max = 500;
+
 const json::value* find_at(const json::value& object, const char* pointer) {
     json::error_code missing;
     return object.find_pointer(pointer, missing);
@@ -42,9 +44,10 @@ Result<json::value> Objects::call(const char* method, const std::string& path, c
     const std::string received = text_at(object, "/kind");
     const unsigned status = response->status;
     if (status / 100 == 2 && !received.empty() && (kind.empty() || received == kind)) return object;
-    const std::string sentence =
-        std::string(method) + " " + path + " returned status " + std::to_string(status) + ": " +
-        (received == "Status" ? text_at(object, "/message").substr(0, 500) : "the response is not the expected object");
+    const std::string sentence = std::string(method) + " " + path + " returned status " + std::to_string(status) +
+                                 ": " +
+                                 (received == "Status" ? text_at(object, "/message").substr(0, message_bytes_max)
+                                                       : "the response is not the expected object");
     // A proxy can send these codes too, but only the API server describes them in a Status object.
     if (received != "Status") return failed(sentence);
     if (status == 401 || status == 403) return failed(sentence, "refused");
@@ -61,6 +64,11 @@ Result<StatefulSet> Objects::stateful_set() const {
     out.ready = count_at(*object, "/status/readyReplicas");
     out.is_observed = count_at(*object, "/status/observedGeneration") >= count_at(*object, "/metadata/generation");
     out.is_deleted = !text_at(*object, "/metadata/deletionTimestamp").empty();
+    out.revision = text_at(*object, "/status/updateRevision");
+    // The controller does not count a terminating pod as updated.
+    out.is_changing = !out.revision.empty() && count_at(*object, "/status/updatedReplicas") < out.existing;
+    if (text_at(*object, "/spec/updateStrategy/type") == "RollingUpdate")
+        out.rolls_from = count_at(*object, "/spec/updateStrategy/rollingUpdate/partition");
     if (out.replicas < 0 || out.version.empty())
         return failed("the API server describes the StatefulSet " + release_.name + " without its size or version");
     return out;
@@ -76,10 +84,29 @@ Result<Done> Objects::scale(const StatefulSet& read, int replicas) const {
     return Done{};
 }
 
-Result<bool> Objects::is_scheduled(int ordinal) const {
-    const auto pod = call("GET", path("/api/v1", "pods/" + release_.pod(ordinal)), "Pod");
-    if (!pod && pod.failure().reason != "not_found") return pod.failure();
-    return pod && !text_at(*pod, "/spec/nodeName").empty();
+Result<Pod> Objects::pod(int ordinal) const {
+    const auto object = call("GET", path("/api/v1", "pods/" + release_.pod(ordinal)), "Pod");
+    if (!object && object.failure().reason != "not_found") return object.failure();
+    if (!object) return Pod{Pod::Phase::missing};
+    Pod out;
+    out.revision = text_at(*object, "/metadata/labels/controller-revision-hash");
+    if (text_at(*object, "/spec/nodeName").empty()) {
+        out.phase = Pod::Phase::unscheduled;
+        // Until a pod has a machine, its only condition is the scheduler's, whose first sentence has the reasons.
+        const std::string message = text_at(*object, "/status/conditions/0/message");
+        out.why = message.substr(0, std::min(message.find(". "), message_bytes_max));
+    } else {
+        if (!text_at(*object, "/metadata/deletionTimestamp").empty()) out.phase = Pod::Phase::terminating;
+        out.why = text_at(*object, "/status/containerStatuses/0/state/waiting/reason").substr(0, message_bytes_max);
+    }
+    return out;
+}
+
+Result<bool> Objects::has_claim(int ordinal) const {
+    const auto claim =
+        call("GET", path("/api/v1", "persistentvolumeclaims/data-" + release_.pod(ordinal)), "PersistentVolumeClaim");
+    if (!claim && claim.failure().reason != "not_found") return claim.failure();
+    return static_cast<bool>(claim);
 }
 
 Result<Done> Objects::delete_claim(int ordinal) const {

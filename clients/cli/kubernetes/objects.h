@@ -23,8 +23,8 @@ public:
     Result<StatefulSet> stateful_set() const;
     /// Sets the number of pods, unless the StatefulSet has changed since it was read as `read`.
     Result<Done> scale(const StatefulSet& read, int replicas) const;
-    /// Whether the pod exists and has been assigned to a machine.
-    Result<bool> is_scheduled(int ordinal) const;
+    Result<Pod> pod(int ordinal) const;
+    Result<bool> has_claim(int ordinal) const;
     /// Deletes the pod's volume claim, which Kubernetes keeps until the pod is gone. A missing claim is no error.
     Result<Done> delete_claim(int ordinal) const;
     /// Whether the chart's job that precedes an upgrade or a rollback exists and has not ended.

@@ -1,6 +1,7 @@
 // The names of a release's objects, and questions about the status that its nodes report. Performs no I/O.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,21 @@ struct StatefulSet {
     int ready = 0;
     bool is_observed = false;  ///< `existing` and `ready` were counted after the latest change of the specification.
     bool is_deleted = false;
+    /// The revision that a rollout gives to the pods, and whether some pod has another one or is terminating.
+    std::string revision = {};
+    bool is_changing = false;
+    /// Kubernetes replaces outdated pods from this number on. Absent if it leaves that to the operator.
+    std::optional<int> rolls_from = {};
+};
+
+/// The parts of a pod that the autoscaler uses.
+struct Pod {
+    enum class Phase { missing, unscheduled, scheduled, terminating };
+    Phase phase = Phase::scheduled;
+    std::string revision = {};
+    std::string why = {};  ///< What Kubernetes says about a pod that it cannot schedule or start, if anything.
+
+    bool has_machine() const { return phase == Phase::scheduled || phase == Phase::terminating; }
 };
 
 using Nodes = std::vector<thrift::NodeStanding>;

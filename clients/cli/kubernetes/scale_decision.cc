@@ -1,6 +1,7 @@
 #include "kubernetes/scale_decision.h"
 
 #include <algorithm>
+#include <map>
 #include <sstream>
 
 #include "kit/joined.h"
@@ -12,7 +13,6 @@ namespace {
 
 using ScaleKind = ScaleStep::Kind;
 
-constexpr std::int64_t start_patience_s = 15 * 60;
 constexpr std::string_view decommissioned_prefix = "decommissioned ", vacated_prefix = "vacated ";
 
 ScaleStep hold(std::string sentence) {
@@ -20,8 +20,17 @@ ScaleStep hold(std::string sentence) {
 }
 
 ScaleStep trouble(ScaleStep step) {
-    step.is_trouble = true;
+    step.problem = step.sentence;
     return step;
+}
+
+std::string cannot_grow(const std::string& why) {
+    return "the cluster cannot grow, because " + why;
+}
+
+/// Whether the advice leaves it open that more nodes are needed. It has no figures just after a change of the ring.
+bool may_need_nodes(const thrift::CapacityAdvice& advice) {
+    return advice.state == "short" || advice.state == "rising" || advice.state == "moving" || advice.state == "blocked";
 }
 
 /// Returns the advice for the data centre of the release's pods.
@@ -80,44 +89,35 @@ void ScaleDecision::update_records(const ScaleFacts& facts, std::int64_t now) {
         if (node.member && !seen.moves) decommissioned_.erase(node.node);
     if (!seen.moves && facts.spare.empty()) decommissioned_.clear();
     std::erase_if(vacated_, [&](int ordinal) { return ordinal < facts.set.replicas; });
-
-    std::map<int, std::int64_t> absent;
-    for (const auto& spare : facts.spare) {
-        const int ordinal = spare.first;
-        const auto is_needed = [&](const auto& node) {
-            return node.name == release_.pod(ordinal) && (!is_down(node) || node.hints_kept != 0);
-        };
-        if (std::ranges::any_of(seen.nodes, is_needed)) continue;
-        absent[ordinal] = absent_since_.contains(ordinal) ? absent_since_.at(ordinal) : now;
-    }
-    absent_since_ = std::move(absent);
+    const thrift::CapacityAdvice* advice = find_advice(release_, seen);
+    new_pods_.observe(facts, advice == nullptr || advice->have < least_ || may_need_nodes(*advice), now);
 }
 
-/// Removes pods from the highest number down, as long as their nodes have left or have failed to start.
-std::optional<ScaleStep> ScaleDecision::release_pods(const ScaleFacts& facts, std::int64_t now) const {
+std::optional<ScaleStep> ScaleDecision::withdraw_pods(const ScaleFacts& facts, std::int64_t now) {
+    auto withdrawal = new_pods_.withdraw(facts, now);
+    if (!withdrawal) return std::nullopt;
+    withdrawal->claims.insert(withdrawal->claims.end(), vacated_.begin(), vacated_.end());
+    return ScaleStep{
+        ScaleKind::scale,
+        kit::text("withdrawing the pods from ", release_.pod(withdrawal->replicas), " on, because ", withdrawal->why),
+        withdrawal->replicas, std::move(withdrawal->claims)};
+}
+
+/// Removes pods from the highest number down, as long as their nodes have left.
+std::optional<ScaleStep> ScaleDecision::release_pods(const ScaleFacts& facts) const {
     ScaleStep out{ScaleKind::scale, "", facts.set.replicas};
-    std::vector<std::string> left, absent, kept;
+    std::vector<std::string> left, kept;
     for (int ordinal = out.replicas - 1; facts.spare.contains(ordinal); --ordinal) {
         const std::optional<thrift::StatusResponse>& status = facts.spare.at(ordinal).status;
-        const std::string pod = release_.pod(ordinal);
-        const bool has_gone = status && has_left(*status);
-        if (has_gone && has_delivered_hints(*status)) {
-            left.push_back(pod);
-            const bool is_disposable = status->handed_over && decommissioned_.contains(status->node);
-            is_disposable ? out.claims.push_back(ordinal) : kept.push_back(pod);
-        } else if ((!status || is_forming(*status)) && ordinal >= least_ && absent_since_.contains(ordinal) &&
-                   now - absent_since_.at(ordinal) >= start_patience_s) {
-            absent.push_back(pod);
-            kept.push_back(pod);
-        } else {
-            break;
-        }
+        if (!status || !has_left(*status) || !has_delivered_hints(*status)) break;
+        left.push_back(release_.pod(ordinal));
+        const bool is_disposable = status->handed_over && decommissioned_.contains(status->node);
+        is_disposable ? out.claims.push_back(ordinal) : kept.push_back(left.back());
         out.replicas = ordinal;
     }
     if (out.replicas == facts.set.replicas) return std::nullopt;
-    out.sentence = kit::text("lowering the number of pods to ", out.replicas);
-    if (!left.empty()) out.sentence += ". These nodes have left the cluster: " + kit::joined(left);
-    if (!absent.empty()) out.sentence += ". These pods have not started in 15 minutes: " + kit::joined(absent);
+    out.sentence = kit::text("lowering the number of pods to ", out.replicas,
+                             ". These nodes have left the cluster: ", kit::joined(left));
     if (!kept.empty()) out.sentence += ". The claims of these pods are kept: " + kit::joined(kept);
     return out;
 }
@@ -140,7 +140,8 @@ ScaleStep ScaleDecision::while_moving(const thrift::CapacityAdvice& advice, cons
     return hold("waiting for rebalancing to finish");
 }
 
-std::optional<ScaleStep> ScaleDecision::grow(const ScaleFacts& facts, const thrift::CapacityAdvice& advice) const {
+std::optional<ScaleStep> ScaleDecision::grow(const ScaleFacts& facts, const thrift::CapacityAdvice& advice,
+                                             std::int64_t now) const {
     const Nodes& nodes = facts.seen->nodes;
     const int count = facts.set.replicas;
     const bool is_short = autoscale::is_short(advice);
@@ -148,19 +149,36 @@ std::optional<ScaleStep> ScaleDecision::grow(const ScaleFacts& facts, const thri
     const int wanted = is_short ? advice.wanted + pods_needed(release_, nodes) - count_members(nodes, advice) : 0;
     int target = std::max(std::min(wanted, most_), least_);
     if (target <= count) {
-        if (wanted <= count) return std::nullopt;
-        return trouble(hold(kit::text("the cluster needs ", wanted, " pods, but the maximum is ", most_)));
+        if (wanted <= count || !facts.spare.empty()) return std::nullopt;
+        return trouble(hold(cannot_grow(kit::text("it has the maximum of ", most_, " pods"))));
     }
+    if (const std::string disturbance = disturbance_of(release_, facts); !disturbance.empty())
+        return trouble(hold(cannot_grow(disturbance)));
+    target = std::min(target, new_pods_.limit(facts, now));
+    if (target <= count) return std::nullopt;
     if (advice.__isset.step && advice.step > 1) {
         // The scheduler spreads each round of pods over the zones, so the highest numbers always span all of them.
-        if (!std::ranges::all_of(facts.spare, [](const auto& pod) { return pod.second.is_scheduled; }))
-            return hold("waiting for the new pods to be scheduled before adding more");
+        if (!std::ranges::all_of(facts.spare, [](const auto& spare) { return spare.second.pod.has_machine(); }))
+            return std::nullopt;
         target = count + std::min(target - count, advice.step);
     }
     return ScaleStep{ScaleKind::scale,
                      kit::text("raising the number of pods to ", target, ": ",
                                is_short ? advice.sentence : kit::text("the minimum is ", least_)),
                      target};
+}
+
+ScaleStep ScaleDecision::await_new_pods(const ScaleFacts& facts) const {
+    for (const auto& [ordinal, spare] : facts.spare) {
+        if (spare.pod.has_machine()) continue;
+        ScaleStep out = hold("waiting, because " + new_pods_.describe(ordinal, spare));
+        // A pod that the scheduler has not rejected may merely be new.
+        if (!spare.pod.why.empty()) out.problem = cannot_grow(new_pods_.describe(ordinal, spare));
+        return out;
+    }
+    if (const auto down = down_members(facts.seen->nodes); !down.empty())
+        return trouble(hold(cannot_grow("these nodes are down: " + kit::joined(down))));
+    return hold("waiting for the pods from " + release_.pod(facts.spare.begin()->first) + " on to join");
 }
 
 ScaleStep ScaleDecision::shrink(const ScaleFacts& facts, const thrift::CapacityAdvice& advice) const {
@@ -178,6 +196,8 @@ ScaleStep ScaleDecision::shrink(const ScaleFacts& facts, const thrift::CapacityA
     if (const thrift::NodeStanding* silent = autoscale::find_silent(*facts.seen))
         return hold("not scaling down until " + silent->name + " responds");
     if (facts.set.ready < std::ssize(out.nodes)) return hold("not scaling down until all pods are ready");
+    if (const std::string disturbance = disturbance_of(release_, facts); !disturbance.empty())
+        return hold("not scaling down while " + disturbance);
     std::ranges::sort(out.nodes, {}, [this](const auto& node) { return release_.ordinal(node.name); });
     auto stay = std::max<std::ptrdiff_t>(std::ssize(out.nodes) - (advice.have - keep), least_);
     if (stay >= std::ssize(out.nodes)) return {};
@@ -192,6 +212,13 @@ ScaleStep ScaleDecision::shrink(const ScaleFacts& facts, const thrift::CapacityA
 }
 
 ScaleStep ScaleDecision::next(const ScaleFacts& facts, std::int64_t now) {
+    ScaleStep out = decide(facts, now);
+    if (const std::string obstacle = new_pods_.obstacle(); out.problem.empty() && !obstacle.empty())
+        out.problem = cannot_grow(obstacle) + "; trying again later";
+    return out;
+}
+
+ScaleStep ScaleDecision::decide(const ScaleFacts& facts, std::int64_t now) {
     const int count = facts.set.replicas;
     if (count == 0 || facts.set.is_deleted) return hold("the StatefulSet has been scaled to zero or deleted");
     if (facts.seen && !autoscale::is_current(*facts.seen)) return {};
@@ -200,6 +227,9 @@ ScaleStep ScaleDecision::next(const ScaleFacts& facts, std::int64_t now) {
                 kit::text("restoring the number of pods from ", count, " to ", needed, ", because they hold data"),
                 needed};
     if (facts.seen) update_records(facts, now);
+    // Helm has rendered the number of pods by the time that its job runs, so only a member's need justifies a change.
+    if (facts.seen && (!facts.is_shrink_job_running || !disturbance_of(release_, facts).empty()))
+        if (auto step = withdraw_pods(facts, now)) return *step;
     if (facts.is_shrink_job_running)
         return trouble(
             hold("waiting for an upgrade or a rollback, whose job " + release_.name + "-shrink has not ended"));
@@ -222,7 +252,7 @@ ScaleStep ScaleDecision::next(const ScaleFacts& facts, std::int64_t now) {
         if (!must_grow && pod.status && has_left(*pod.status) && autoscale::is_attended(*pod.status))
             return trouble(hold("keeping " + release_.pod(ordinal) +
                                 ", which has left, while a backup or another program is connected to its admin port"));
-    if (auto step = release_pods(facts, now)) return *step;
+    if (auto step = release_pods(facts)) return *step;
     for (const auto& [ordinal, pod] : facts.spare) {
         const std::string name = release_.pod(ordinal);
         if (pod.status && is_own_member(*pod.status)) return {};  // It has joined since the member responded.
@@ -233,12 +263,8 @@ ScaleStep ScaleDecision::next(const ScaleFacts& facts, std::int64_t now) {
         if (pod.status ? !is_forming(*pod.status) : was_ours)
             return hold("waiting for " + name + " to confirm that it has left and has delivered its hints");
     }
-    if (auto step = grow(facts, *advice)) return *step;
-    for (const auto& [ordinal, pod] : facts.spare)
-        if (!pod.is_scheduled) return hold("waiting for Kubernetes to schedule " + release_.pod(ordinal));
-    if (!facts.spare.empty())
-        return hold("waiting for the pods from " + release_.pod(facts.spare.begin()->first) + " on to join");
-    return shrink(facts, *advice);
+    if (auto step = grow(facts, *advice, now)) return *step;
+    return facts.spare.empty() ? shrink(facts, *advice) : await_new_pods(facts);
 }
 
 }  // namespace ashlar::cli::kubernetes

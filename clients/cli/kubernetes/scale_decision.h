@@ -2,34 +2,19 @@
 // time.
 //
 // Each step follows from the state of the cluster and of the StatefulSet, so the autoscaler may be killed at any point.
-// New pods add their nodes to the cluster themselves (start_decision.h).
+// New pods add their nodes to the cluster themselves (start_decision.h), and are withdrawn if they cannot (new_pods.h).
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "autoscale/seen.h"
-#include "kubernetes/release.h"
+#include "kubernetes/new_pods.h"
 
 namespace ashlar::cli::kubernetes {
-
-/// A pod with a higher number than every member's. Its node is about to join, or has left.
-struct SparePod {
-    bool is_scheduled = false;
-    std::optional<thrift::StatusResponse> status;  ///< Absent if its node has not responded.
-};
-
-struct ScaleFacts {
-    StatefulSet set;
-    bool is_shrink_job_running = false;
-    std::optional<autoscale::Seen> seen;  ///< Absent if no member has responded.
-    std::map<int, SparePod> spare;        ///< By ordinal.
-};
 
 struct ScaleStep {
     enum class Kind { none, scale, delete_claims, decommission, cancel };
@@ -38,36 +23,44 @@ struct ScaleStep {
     int replicas = 0;              ///< For `scale`: the new number of pods.
     std::vector<int> claims = {};  ///< The pods whose claims `delete_claims` deletes, or that `scale` vacates.
     Nodes nodes = {};              ///< For `decommission`.
-    bool is_trouble = false;       ///< The sentence belongs in `ashlar status` too.
+    std::string problem = {};      ///< What `ashlar status` should show, if anything.
 };
 
 class ScaleDecision {
 public:
-    ScaleDecision(Release release, int least, int most) : release_(std::move(release)), least_(least), most_(most) {}
+    ScaleDecision(Release release, int least, int most, std::int64_t machine_time_s = 300)
+        : release_(std::move(release)), least_(least), most_(most), new_pods_(release_, machine_time_s) {}
 
     ScaleStep next(const ScaleFacts& facts, std::int64_t now);
 
-    /// Records that these nodes are about to be decommissioned. No other node's claim is ever deleted.
+    /// Records that these nodes are about to be decommissioned. No other former member's claim is ever deleted.
     void decommissions(const Nodes& nodes);
+    /// Records that the pod had no claim when it was requested, so that its claim is deleted if it is withdrawn.
+    void had_no_claim(int ordinal) { new_pods_.had_no_claim(ordinal); }
     /// Records the pods whose claims are to be deleted once the pods are gone. Until then, a pod may join again.
     void set_vacated(const std::vector<int>& ordinals) { vacated_ = {ordinals.begin(), ordinals.end()}; }
-    /// Returns both records as a text for the next autoscaler. If the text is lost, the claims are kept.
+    /// Returns the decommissioned nodes and the vacated pods as a text for the next autoscaler. If the text is lost,
+    /// the claims are kept.
     std::string memory() const;
     void recall(const std::string& memory);
 
 private:
+    ScaleStep decide(const ScaleFacts& facts, std::int64_t now);
     void update_records(const ScaleFacts& facts, std::int64_t now);
-    std::optional<ScaleStep> release_pods(const ScaleFacts& facts, std::int64_t now) const;
+    std::optional<ScaleStep> withdraw_pods(const ScaleFacts& facts, std::int64_t now);
+    std::optional<ScaleStep> release_pods(const ScaleFacts& facts) const;
+    ScaleStep await_new_pods(const ScaleFacts& facts) const;
     ScaleStep delete_claims() const;
     ScaleStep while_moving(const thrift::CapacityAdvice& advice, const Nodes& nodes) const;
-    std::optional<ScaleStep> grow(const ScaleFacts& facts, const thrift::CapacityAdvice& advice) const;
+    std::optional<ScaleStep> grow(const ScaleFacts& facts, const thrift::CapacityAdvice& advice,
+                                  std::int64_t now) const;
     ScaleStep shrink(const ScaleFacts& facts, const thrift::CapacityAdvice& advice) const;
 
     Release release_;
     int least_, most_;
-    std::set<std::string> decommissioned_;      ///< Node IDs.
-    std::set<int> vacated_;                     ///< Ordinals.
-    std::map<int, std::int64_t> absent_since_;  ///< For each spare pod whose node the cluster does not see running.
+    std::set<std::string> decommissioned_;  ///< Node IDs.
+    std::set<int> vacated_;                 ///< Ordinals.
+    NewPods new_pods_;
 };
 
 }  // namespace ashlar::cli::kubernetes

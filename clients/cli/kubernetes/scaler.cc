@@ -9,7 +9,7 @@
 namespace ashlar::cli::kubernetes {
 namespace {
 
-/// The first pods keep the note, because they are the last to be removed.
+/// The next autoscaler reads the note from the first pods, because they are the last to be removed.
 constexpr int note_keepers = 3;
 /// An unchanged note is sent again after this time, for nodes that have restarted.
 constexpr std::int64_t renew_note_s = 60;
@@ -25,15 +25,16 @@ Scaler::Scaler(const autoscale::Wanted& wanted, const Release& release, ApiServe
       nodes_(release, session.admin_route),
       out_(session.out),
       log_(std::move(log_line)),
-      decision_(release, std::max(wanted.rules.least, 1), wanted.most) {}
+      decision_(release, std::max(wanted.rules.least, 1), wanted.most, wanted.rules.machine_time_s) {}
 
 bool Scaler::look() {
     const auto facts = gather();
     if (!facts) {
-        log_line("cannot query Kubernetes: " + facts.failure().sentence);
+        const std::string problem = "cannot query Kubernetes: " + facts.failure().sentence;
+        log_line(problem);
+        if (!wanted_.dry_run && see()) leave_note(problem);
         return false;
     }
-    if (facts->seen && !std::exchange(has_recalled_, true)) recall();
     const ScaleStep step = decision_.next(*facts, now_s());
     if (wanted_.dry_run) {
         log_line(step.sentence);
@@ -43,7 +44,7 @@ bool Scaler::look() {
     // The StatefulSet changes whenever a pod does, so a conflict is routine.
     if (!done && done.failure().reason == "conflict") return true;
     const std::string sentence = done ? step.sentence : step.sentence + ". This failed: " + done.failure().sentence;
-    if (facts->seen) leave_note(!done || step.is_trouble ? sentence : "");
+    if (facts->seen) leave_note(done ? step.problem : sentence);
     log_line(sentence);
     return done &&
            (step.kind != ScaleStep::Kind::none || !facts->spare.empty() || facts->set.existing > facts->set.replicas);
@@ -55,22 +56,35 @@ Result<ScaleFacts> Scaler::gather() {
     if (!set) return set.failure();
     const auto job = objects_.is_shrink_job_running();
     if (!job) return job.failure();
-    ScaleFacts facts{*set, *job, {}, {}};
+    ScaleFacts facts{*set, *job, see(), {}};
+    if (!facts.seen) return facts;
+    const int needed = pods_needed(release_, facts.seen->nodes);
+    for (int ordinal = needed; ordinal < std::min(set->replicas, most_pods); ++ordinal) {
+        SparePod& spare = facts.spare[ordinal];
+        // The account may not read pods beyond the maximum.
+        if (auto pod = objects_.pod(ordinal)) spare.pod = std::move(*pod);
+        if (auto status = nodes_.status(release_.pod(ordinal))) spare.status = std::move(*status);
+    }
+    if (!set->is_changing && set->ready >= needed) return facts;
+    for (const std::string& name : member_names(facts.seen->nodes))
+        if (const int ordinal = release_.ordinal(name); ordinal >= 0)
+            if (auto pod = objects_.pod(ordinal)) facts.members[ordinal] = std::move(*pod);
+    return facts;
+}
+
+std::optional<autoscale::Seen> Scaler::see() {
     const auto peer = nodes_.find_peer();
-    if (!peer) return facts;
+    if (!peer) return std::nullopt;
     peer_ = peer->pod;
     Session session(Common{{}, nodes_.route(peer_)}, out_);
     auto seen = autoscale::see(session, wanted_.rules);
-    if (!seen) return facts;
+    if (!seen) return std::nullopt;
     if (!seen->advice.empty()) datacentre_ = seen->advice.front().datacentre;
-    for (int ordinal = pods_needed(release_, seen->nodes); ordinal < std::min(set->replicas, most_pods); ++ordinal) {
-        SparePod& pod = facts.spare[ordinal];
-        const auto is_scheduled = objects_.is_scheduled(ordinal);
-        pod.is_scheduled = is_scheduled && *is_scheduled;
-        if (auto status = nodes_.status(release_.pod(ordinal))) pod.status = std::move(*status);
-    }
-    facts.seen = std::move(*seen);
-    return facts;
+    running_ = names_where(seen->nodes, [this](const auto& node) {
+        return node.member && !is_down(node) && release_.ordinal(node.name) >= 0;
+    });
+    if (!std::exchange(has_recalled_, true)) recall();
+    return std::move(*seen);
 }
 
 Result<Done> Scaler::carry_out(const ScaleStep& step, const StatefulSet& set) {
@@ -81,8 +95,11 @@ Result<Done> Scaler::carry_out(const ScaleStep& step, const StatefulSet& set) {
             // The note goes first, because no node can vouch for the claims once the pods are gone.
             if (!step.claims.empty()) {
                 decision_.set_vacated(step.claims);
-                leave_note("");
+                leave_note(step.problem);
             }
+            for (int ordinal = set.replicas; ordinal < step.replicas; ++ordinal)
+                if (const auto has_claim = objects_.has_claim(ordinal); has_claim && !*has_claim)
+                    decision_.had_no_claim(ordinal);
             return objects_.scale(set, step.replicas);
         case ScaleStep::Kind::delete_claims:
             for (const int ordinal : step.claims) {
@@ -125,8 +142,8 @@ void Scaler::leave_note(const std::string& problem) {
     thrift::ChangeRingRequest request;
     request.__set_autoscale(note);
     bool is_stored = false;
-    for (int ordinal = 0; ordinal < note_keepers; ++ordinal)
-        if (nodes_.change_ring(release_.pod(ordinal), "note", request)) is_stored = true;
+    for (const std::string& pod : running_)
+        if (nodes_.change_ring(pod, "note", request) && release_.ordinal(pod) < note_keepers) is_stored = true;
     if (!is_stored) return;
     noted_ = std::move(note);
     note_again_ = now_s() + renew_note_s;

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "autoscale/operator.h"
 #include "kubernetes/objects.h"
@@ -22,9 +24,11 @@ public:
 
 private:
     Result<ScaleFacts> gather();
+    /// Returns the cluster's state, if a member responds.
+    std::optional<autoscale::Seen> see();
     void recall();
     Result<Done> carry_out(const ScaleStep& step, const StatefulSet& set);
-    /// Sends the first pods the problem to show in their status, and the state to keep for the next autoscaler.
+    /// Sends the members the problem to show in their status, and the state to keep for the next autoscaler.
     void leave_note(const std::string& problem);
     void log_line(const std::string& sentence);
 
@@ -35,8 +39,9 @@ private:
     Output& out_;
     autoscale::Operator::LogWriter log_;
     ScaleDecision decision_;
-    std::string peer_;        ///< The member that responded at the latest poll.
-    std::string datacentre_;  ///< The key under which the nodes show a problem.
+    std::string peer_;                  ///< The member that responded at the latest poll.
+    std::string datacentre_;            ///< The key under which the nodes show a problem.
+    std::vector<std::string> running_;  ///< The pods of the members that were up at the latest poll.
     bool has_recalled_ = false;
     thrift::AutoscaleNote noted_;
     std::int64_t note_again_ = 0;

@@ -57,11 +57,18 @@ std::optional<StartStep> adopt_placement(const PodSettings& settings, const Star
     return StartStep{StartKind::restart_with_rack, "the node that this one replaces is in the rack " + rack, {rack}};
 }
 
+/// Returns the lowest number above the members' that belongs to none of the `waiting` pods.
+int first_gap(const Release& release, const Nodes& nodes, const std::vector<std::string>& waiting) {
+    int out = pods_needed(release, nodes);
+    while (std::ranges::count(waiting, release.pod(out)) != 0) ++out;
+    return out;
+}
+
 /// New pods are added in one plan, so that data moves only once.
 std::optional<StartStep> join_together(const PodSettings& settings, const StartFacts& facts) {
     const std::vector<std::string> members = member_names(facts.view->nodes);
     // A node that has the name of a member replaces that member instead. A pod beyond the count is being deleted.
-    const std::vector<std::string> waiting = names_where(facts.view->nodes, [&](const auto& node) {
+    std::vector<std::string> waiting = names_where(facts.view->nodes, [&](const auto& node) {
         const int ordinal = settings.release.ordinal(node.name);
         return node.epoch == 0 && !is_down(node) && ordinal >= 0 && (!facts.pods || ordinal < *facts.pods) &&
                std::ranges::count(members, node.name) == 0;
@@ -69,8 +76,18 @@ std::optional<StartStep> join_together(const PodSettings& settings, const StartF
     if (std::ranges::count(waiting, settings.pod) == 0) return std::nullopt;
     if (const auto down = down_members(facts.view->nodes); !down.empty())
         return only_say("waiting to join, because these nodes are down: " + kit::joined(down));
+    // This pod may be running on the machine of a member that has just stopped, and must then remain free to give way.
+    const autoscale::Seen seen{{}, facts.view->nodes};
+    if (const thrift::NodeStanding* silent = autoscale::find_silent(seen))
+        return only_say("waiting to join until " + silent->name + " responds");
     if (std::ssize(members) + std::ssize(waiting) < facts.pods.value_or(settings.replicas) && facts.is_patient)
         return only_say("waiting for the other new pods, in order to join with them");
+    // Only the last pods of a StatefulSet can be withdrawn, so no member may come after a pod that might never start.
+    const int gap = first_gap(settings.release, facts.view->nodes, waiting);
+    if (settings.release.ordinal(settings.pod) > gap)
+        return only_say("waiting for " + settings.release.pod(gap) +
+                        ", because pods join in the order of their numbers");
+    std::erase_if(waiting, [&](const std::string& name) { return settings.release.ordinal(name) > gap; });
     if (!facts.is_ring_at_rest) return only_say("waiting to join until the rebalancing in progress has finished");
     return StartStep{StartKind::join, "", waiting};
 }

@@ -144,6 +144,21 @@ TEST_F(PodStart, NewPodsJoinTogetherWithoutThoseThatAreBeingDeleted) {
     EXPECT_EQ(next().names, (PodNames{"db-3", "db-4", "db-5"}));
 }
 
+TEST_F(PodStart, NoPodJoinsAfterOneThatMightNeverStart) {
+    facts.pods = 6;
+    facts.is_patient = false;
+    facts.view->nodes.push_back(new_node(5));
+    EXPECT_EQ(next().names, PodNames{"db-3"});
+    settings.pod = "db-5";
+    EXPECT_EQ(next().kind, Kind::none);
+    EXPECT_TRUE(next().sentence.starts_with("waiting for db-4"));
+}
+
+TEST_F(PodStart, DoesNotJoinBesideAMemberThatHasJustStopped) {
+    facts.view->nodes[1].heard_ms_ago = 3000;
+    EXPECT_EQ(next().sentence, "waiting to join until db-1 responds");
+}
+
 TEST_F(PodStart, DoesNotJoinDuringRebalancingOrAnOutageOrIfTheOperatorPlans) {
     EXPECT_EQ(next().kind, Kind::join);
     facts.is_ring_at_rest = false;

@@ -29,8 +29,21 @@ protected:
         return step.kind == Kind::scale ? step.replicas : facts.set.replicas;
     }
     void add_pods(int count, bool are_scheduled) {
-        for (int ordinal = facts.set.replicas; ordinal < count; ++ordinal) facts.spare[ordinal] = {are_scheduled, {}};
+        for (int ordinal = facts.set.replicas; ordinal < count; ++ordinal)
+            facts.spare[ordinal] = {are_scheduled ? Pod{} : no_room, {}};
         facts.set = settled_set(count);
+    }
+    /// Takes the next step as Kubernetes would, in a cluster that has no room. Returns the number of pods.
+    int settle(std::int64_t now) {
+        const int count = count_after(now);
+        std::erase_if(facts.spare, [&](const auto& spare) { return spare.first >= count; });
+        add_pods(count, false);
+        return count;
+    }
+    /// Gives the pod a machine, and starts its node.
+    void start_pod(int ordinal) {
+        nodes().push_back(new_node(ordinal));
+        facts.spare[ordinal] = {{}, status_at(nodes(), nodes().size() - 1)};
     }
     void begin_to_shrink() {
         begin(6, "ample", 3);
@@ -46,10 +59,11 @@ protected:
         for (int ordinal = 3; ordinal < 6; ++ordinal) {
             nodes()[ordinal].member = false;
             nodes()[ordinal].state = "alive";
-            facts.spare[ordinal] = {true, status_at(nodes(), ordinal)};
+            facts.spare[ordinal] = {{}, status_at(nodes(), ordinal)};
         }
     }
 
+    const Pod no_room{Pod::Phase::unscheduled, "", "0/4 nodes are available"};
     ScaleFacts facts;
     ScaleDecision decision{db, 3, 12};
 };
@@ -63,7 +77,7 @@ TEST_F(PodScaling, RaisesTheCountOnceAndNotBeyondTheMaximum) {
     EXPECT_EQ(count_after(), 12);
     begin(12, "short", 18);
     EXPECT_EQ(count_after(), 12);
-    EXPECT_TRUE(next().is_trouble);
+    EXPECT_NE(next().problem, "");
 }
 
 TEST_F(PodScaling, GrowsOnlyOnAdviceButAlsoWhileANodeIsDown) {
@@ -96,7 +110,7 @@ TEST_F(PodScaling, APodThatABackupReadsIsKeptUnlessTheClusterMustGrow) {
     EXPECT_EQ(count_after(), 3);
     connections.text = "2";
     EXPECT_EQ(count_after(), 6);
-    EXPECT_TRUE(next().is_trouble);
+    EXPECT_NE(next().problem, "");
     advice().state = "short";
     advice().wanted = 4;
     EXPECT_EQ(count_after(), 3);
@@ -108,18 +122,122 @@ TEST_F(PodScaling, WithZonesEachRoundIsScheduledBeforeTheNext) {
     EXPECT_EQ(count_after(), 9);
     add_pods(9, false);
     EXPECT_EQ(count_after(), 9);
-    for (auto& [ordinal, pod] : facts.spare) pod.is_scheduled = true;
+    for (auto& [ordinal, spare] : facts.spare) spare.pod = {};
     EXPECT_EQ(count_after(), 12);
 }
 
-TEST_F(PodScaling, GivesUpPodsThatDoNotStartButKeepsTheirClaims) {
+TEST_F(PodScaling, WithdrawsPodsThatFindNoRoomAndTriesOneAgainAfterAPause) {
+    const std::string why =
+        "the cluster cannot grow, because Kubernetes has not scheduled db-3 (0/4 nodes are available)";
+    begin(3, "short", 6);
+    EXPECT_EQ(settle(0), 6);
+    EXPECT_EQ(next(0).problem, why);
+    EXPECT_EQ(settle(299), 6);
+    EXPECT_EQ(settle(300), 3);
+    EXPECT_EQ(next(301).problem, why + "; trying again later");
+    EXPECT_EQ(settle(599), 3);
+    EXPECT_EQ(settle(600), 4);
+    EXPECT_EQ(settle(602), 4);
+    facts.spare[3].pod = {};
+    EXPECT_EQ(next(604).problem, "");
+    EXPECT_EQ(settle(604), 6);
+}
+
+TEST_F(PodScaling, ReportsAnObstacleOnlyWhileTheClusterNeedsMoreNodes) {
+    begin(3, "short", 4);
+    add_pods(4, false);
+    facts.spare[3].pod = {Pod::Phase::missing};
+    EXPECT_EQ(settle(0), 4);
+    EXPECT_EQ(settle(300), 3);
+    EXPECT_NE(next(301).problem.find("has not created db-3 (check the namespace's quota"), std::string::npos);
     begin(3, "steady", 3);
-    add_pods(6, true);
-    nodes().push_back(new_node(3));
-    EXPECT_EQ(count_after(0), 6);
-    EXPECT_EQ(count_after(899), 6);
-    EXPECT_EQ(count_after(900), 4);
-    EXPECT_TRUE(next(900).claims.empty());
+    EXPECT_EQ(next(302).problem, "");
+    EXPECT_EQ(next(600).problem, "");
+    begin(3, "short", 6);
+    EXPECT_EQ(next(601).problem, "");
+    EXPECT_EQ(settle(601), 6);
+}
+
+TEST_F(PodScaling, NewPodsGiveWayAtOnceToARolloutOrAMemberThatRestarts) {
+    const Pod replaced[] = {{Pod::Phase::scheduled, "old"},
+                            {Pod::Phase::terminating, "new"},
+                            {Pod::Phase::missing},
+                            {Pod::Phase::unscheduled, "new"}};
+    for (const Pod& member : replaced) {
+        decision = ScaleDecision(db, 3, 12);
+        begin(3, "short", 6);
+        add_pods(6, false);
+        start_pod(3);
+        facts.set.revision = "new";
+        facts.set.rolls_from = 0;
+        facts.members[1] = member;
+        facts.is_shrink_job_running = facts.seen->moves = true;
+        EXPECT_EQ(count_after(0), 3) << &member - replaced;
+        facts.is_shrink_job_running = facts.seen->moves = false;
+        facts.spare.clear();
+        facts.set.replicas = facts.set.existing = 3;
+        EXPECT_EQ(count_after(1000), 3);
+        EXPECT_NE(next(1000).problem, "");
+        facts.members.clear();
+        EXPECT_EQ(count_after(1299), 3);
+        EXPECT_EQ(count_after(1300), 5);
+    }
+}
+
+TEST_F(PodScaling, AnOutdatedPodThatKubernetesWillNotReplaceDoesNotPreventGrowth) {
+    begin(3, "short", 6);
+    facts.set.revision = "new";
+    facts.members[1].revision = "old";
+    EXPECT_EQ(count_after(), 6);
+    facts.set.rolls_from = 2;
+    EXPECT_EQ(count_after(), 6);
+    facts.set.rolls_from = 1;
+    EXPECT_EQ(next().problem, "the cluster cannot grow, because a rollout is in progress");
+}
+
+TEST_F(PodScaling, PodsAreWithdrawnDuringRebalancingAndBelowTheMinimumToo) {
+    decision = ScaleDecision(db, 6, 12);
+    begin(4, "moving", 4);
+    facts.seen->moves = true;
+    add_pods(6, false);
+    EXPECT_EQ(settle(0), 6);
+    EXPECT_EQ(settle(300), 4);
+}
+
+TEST_F(PodScaling, IfALaterPodHasWonTheOnlyMachineTheFirstOneGetsItWithoutAPause) {
+    begin(3, "short", 6);
+    add_pods(6, false);
+    start_pod(4);
+    EXPECT_EQ(settle(0), 6);
+    EXPECT_EQ(settle(300), 3);
+    EXPECT_EQ(settle(302), 4);
+}
+
+TEST_F(PodScaling, WithdrawsAPodThatDoesNotStartOrJoinUnlessItWaitsForAMemberThatIsDown) {
+    begin(3, "short", 5);
+    add_pods(5, true);
+    start_pod(3);
+    facts.spare[4].pod.why = "ImagePullBackOff";
+    nodes()[1].state = "down";
+    EXPECT_EQ(next(0).problem, "the cluster cannot grow, because these nodes are down: db-1");
+    EXPECT_EQ(next(300).sentence, "withdrawing the pods from db-4 on, because db-4 has not started (ImagePullBackOff)");
+    EXPECT_EQ(settle(300), 4);
+    nodes()[1].state = "alive";
+    EXPECT_EQ(settle(599), 4);
+    EXPECT_EQ(next(600).sentence, "withdrawing the pods from db-3 on, because db-3 has not joined (see its log)");
+}
+
+TEST_F(PodScaling, DeletesTheClaimOfAWithdrawnPodOnlyIfItIsKnownToBeEmpty) {
+    const auto claims = [&](std::int64_t every) {
+        decision = ScaleDecision(db, 3, 12);
+        begin(3, "short", 6);
+        EXPECT_EQ(settle(0), 6);
+        decision.had_no_claim(4);
+        for (std::int64_t now = 0; now < 300; now += every) EXPECT_EQ(settle(now), 6);
+        return next(300).claims;
+    };
+    EXPECT_EQ(claims(2), std::vector{4});
+    EXPECT_EQ(claims(100), std::vector<int>{}) << "the node may have been a member between two polls";
 }
 
 TEST_F(PodScaling, DecommissionsTheHighestNumbersInOnePlan) {
@@ -141,12 +259,17 @@ TEST_F(PodScaling, DoesNotShrinkBesideAMemberThatHasJustFallenSilent) {
 }
 
 TEST_F(PodScaling, DoesNotShrinkUnlessEverythingIsCalm) {
-    const std::function<void()> troubles[] = {
-        [&] { nodes()[0].state = "down"; },     [&] { nodes()[0].hints_owed = 1; },
-        [&] { nodes()[0].epoch += 1; },         [&] { facts.set.ready = 5; },
-        [&] { facts.seen->moves = true; },      [&] { facts.is_shrink_job_running = true; },
-        [&] { facts.set.is_observed = false; }, [&] { add_pods(7, true); },
-        [&] { advice().state = "quiet"; },      [&] { facts.seen.reset(); }};
+    const std::function<void()> troubles[] = {[&] { nodes()[0].state = "down"; },
+                                              [&] { nodes()[0].hints_owed = 1; },
+                                              [&] { nodes()[0].epoch += 1; },
+                                              [&] { facts.set.ready = 5; },
+                                              [&] { facts.seen->moves = true; },
+                                              [&] { facts.is_shrink_job_running = true; },
+                                              [&] { facts.set.is_observed = false; },
+                                              [&] { add_pods(7, true); },
+                                              [&] { advice().state = "quiet"; },
+                                              [&] { facts.seen.reset(); },
+                                              [&] { facts.members[1].phase = Pod::Phase::terminating; }};
     for (const auto& trouble : troubles) {
         begin(6, "ample", 3);
         ASSERT_EQ(next().kind, Kind::decommission);
@@ -204,14 +327,14 @@ TEST_F(PodScaling, RemovesANodeOnlyFromOneOfTheLargestZones) {
     EXPECT_EQ(shrink("abccab").nodes.size(), 3U);
     EXPECT_EQ(member_names(shrink("aabbcc").nodes), std::vector<std::string>{"db-5"});
     EXPECT_EQ(shrink("aabbc").kind, Kind::none);
-    EXPECT_TRUE(shrink("aabbc").is_trouble);
+    EXPECT_NE(shrink("aabbc").problem, "");
 }
 
 TEST_F(PodScaling, NamesThePodOrNodeThatItIsWaitingFor) {
     begin(3, "short", 5);
     add_pods(5, true);
-    facts.spare[4].is_scheduled = false;
-    EXPECT_EQ(next().sentence, "waiting for Kubernetes to schedule db-4");
+    facts.spare[4].pod = no_room;
+    EXPECT_EQ(next().sentence, "waiting, because Kubernetes has not scheduled db-4 (0/4 nodes are available)");
     begin_to_shrink();
     advice().down = {"db-5"};
     EXPECT_TRUE(next().sentence.ends_with("down: db-5"));

@@ -27,7 +27,7 @@ rules:
   - {apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [get]}
   {{- /* The claims of the minimum number of pods are left out. A rule with no names would cover every claim. */}}
   {{- with slice $claims (min (int .Values.replicas) (len $claims)) }}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: {{ toJson . }}, verbs: [delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: {{ toJson . }}, verbs: [get, delete]}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
