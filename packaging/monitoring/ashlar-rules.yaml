@@ -95,6 +95,24 @@ groups:
             The query `ashlar_problem == 1` lists the nodes. Run `ashlar --admin HOST:PORT status` against one of them to see the
             problem and how to fix it.
 
+      # The autoscaler also reports why it keeps a machine, which is no reason for an alert while the cluster has enough nodes.
+      # The message is looked up separately, because the alert must stay active while its text changes.
+      - alert: AshlarCannotGrow
+        expr: >-
+          max by (job, datacentre) (ashlar_autoscaler_problem_info{job="ashlar"})
+          and on (job, datacentre) ashlar_capacity_advice_info{job="ashlar",state=~"short|rising|moving|blocked"}
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The autoscaler cannot add the nodes that the cluster needs.
+            {{ with printf "ashlar_autoscaler_problem_info{job='ashlar',datacentre=%q}" $labels.datacentre | query -}}
+            It reports "{{ . | first | label "message" }}"{{ end }}
+          action: >-
+            Remove the obstacle that the message names, such as a lack of machines, a quota or the maximum number of nodes. The
+            autoscaler tries again by itself. `ashlar status` shows the current message.
+
       - alert: AshlarDiskNearlyFull
         # Also fires if the disk will be full within six hours at the current rate.
         expr: >-

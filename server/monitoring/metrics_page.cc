@@ -204,6 +204,21 @@ void write_replication(const MetricsFacts& facts, MetricText& out) {
     out.metric("ashlar_tombstones_waiting", "Tombstones that cannot be purged yet.").value(sum.waiting_tombstones);
 }
 
+void write_autoscaler_problems(const MetricsFacts& facts, MetricText& out) {
+    constexpr std::size_t message_bytes_max = 1000;
+    if (facts.autoscaler_problems.empty()) return;
+    out.metric("ashlar_autoscaler_problem_info", "The problem that the autoscaler has reported, as a label.");
+    for (const CapacityAdvice& advice : facts.status.capacity) {
+        const auto problem = facts.autoscaler_problems.find(advice.datacentre);
+        if (problem == facts.autoscaler_problems.end()) continue;
+        // The text comes from outside, and Prometheus rejects the whole page if a label is not valid UTF-8.
+        std::string message = problem->second.substr(0, message_bytes_max);
+        std::ranges::replace_if(
+            message, [](char letter) { return letter < ' ' || letter > '~'; }, '?');
+        out.value(1, label_text({{"datacentre", advice.datacentre}, {"message", message}}));
+    }
+}
+
 void write_security(const SecurityStatus& security, MetricText& out) {
     out.metric("ashlar_security_info", "The TLS mode of the client, admin and HTTP ports (security.mode), as a label.")
         .value(1, label_text({{"mode", security.mode}}));
@@ -248,6 +263,7 @@ std::string metrics_page(const MetricsFacts& facts) {
     write_quotas(facts, out);
     write_mirrors(facts.mirrors, out);
     write_replication(facts, out);
+    write_autoscaler_problems(facts, out);
     write_security(status.security, out);
     write_tokens(facts.tokens, out);
     write_counters(status.counters, out);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -33,6 +34,7 @@ struct MetricsFacts {
     const tables::TableUsage* usage = nullptr;
     std::vector<TableLag> mirrors = {};
     std::vector<TokenUse> tokens = {};
+    std::map<std::string, std::string> autoscaler_problems = {};  ///< See AutoscaleNote::sentences.
 };
 
 std::string metrics_page(const MetricsFacts& facts);

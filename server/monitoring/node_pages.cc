@@ -99,7 +99,8 @@ HttpResponse NodePages::metrics() {
                              node_.syncs.so_far(),
                              &info_.table_usage(),
                              node_.modules->mirror_lags->lags(node_.clock.now()),
-                             node_.tokens->uses()};
+                             node_.tokens->uses(),
+                             node_.modules->capacity->note().sentences};
     return {200, metrics_page(facts), metrics_type};
 }
 

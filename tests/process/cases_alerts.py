@@ -216,9 +216,26 @@ class Rules(unittest.TestCase):
                 done = subprocess.run(["promtool", "test", "rules", workspace.file("test.yaml", text)], capture_output=True, text=True)
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def test_the_autoscaler_alert_outlasts_a_change_of_message_and_needs_a_shortage(self):
+        need_prometheus()
+        problem = 'ashlar_autoscaler_problem_info{job="ashlar",datacentre="",message="%s"}'
+        with open(RULES, encoding="utf-8") as rules:
+            action = " ".join(re.search(r"AshlarCannotGrow.*?action: >-(.*?)\n\n", rules.read(), re.DOTALL)[1].split())
+        alert = {"exp_labels": {"severity": "warning", "job": "ashlar"}, "exp_annotations": {
+            "summary": 'The autoscaler cannot add the nodes that the cluster needs. It reports "second"', "action": action}}
+        for state, fires in ("short", True), ("steady", False):
+            with self.subTest(state), Workspace() as workspace:
+                series = {problem % "first": "1x7 stale", problem % "second": "_x8 1x10",
+                          'ashlar_capacity_advice_info{job="ashlar",datacentre="",state="%s"}' % state: "1x20"}
+                text = json.dumps({"rule_files": [RULES], "tests": [{
+                    "interval": "1m", "input_series": [{"series": name, "values": values} for name, values in series.items()],
+                    "alert_rule_test": [{"alertname": "AshlarCannotGrow", "eval_time": "12m", "exp_alerts": [alert] * fires}]}]})
+                done = subprocess.run(["promtool", "test", "rules", workspace.file("test.yaml", text)], capture_output=True, text=True)
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
     def test_every_rule_is_tested_and_recommends_an_action(self):
         with open(RULES, encoding="utf-8") as rules:
             text = rules.read()
         names = re.findall(r"- alert: (\w+)", text)
-        self.assertEqual(set(names), OF_CLUSTERS | OF_NODES | OF_DISKS | {"AshlarNoTargets"})
+        self.assertEqual(set(names), OF_CLUSTERS | OF_NODES | OF_DISKS | {"AshlarNoTargets", "AshlarCannotGrow"})
         self.assertEqual(len(re.findall(r"\n          action: \S", text)), len(names))

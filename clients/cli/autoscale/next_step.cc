@@ -45,6 +45,23 @@ Step remove_step(const Seen& seen, const std::string& name) {
     return out;
 }
 
+/// Explains why the data centre cannot get the nodes that it needs, unless the add command is to blame. `idle` names
+/// the machines of removed nodes. Returns an empty string if nothing stands in the way.
+std::string obstacle_to_growth(const Seen& seen, const thrift::CapacityAdvice& advice, const Rules& rules,
+                               const std::vector<std::string>& idle) {
+    if (!is_short(advice)) return {};
+    const std::string limit = "--max-nodes is " + std::to_string(rules.most);
+    if (advice.have >= rules.most) return limit;
+    if (!advice.down.empty()) return "these nodes are down: " + kit::joined(advice.down);
+    if (!advice.waiting.empty()) return {};
+    if (!rules.adds) return "no node is waiting to join, and it has no --add-command";
+    if (const thrift::NodeStanding* node = find_misplaced(seen, advice.datacentre))
+        return node->name + " has started in the data centre " + node->datacentre + ": fix or stop that node";
+    if (advice.have + std::ssize(idle) >= rules.most)
+        return limit + ", which includes the machines of removed nodes: stop " + kit::joined(idle);
+    return {};
+}
+
 }  // namespace
 
 void Autoscale::log_once(std::vector<Step>& out, const std::string& datacentre, std::string sentence) {
@@ -359,6 +376,9 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
     std::map<std::string, std::string> out;
     for (const thrift::CapacityAdvice& advice : seen.advice) {
         std::vector<std::string> parts = machines_.troubles(seen, advice.datacentre, now);
+        const std::vector<std::string> idle = find_idle(seen, advice.datacentre, machines_.awaited());
+        if (const std::string obstacle = obstacle_to_growth(seen, advice, rules_, idle); !obstacle.empty())
+            parts.push_back("cannot add nodes, because " + obstacle);
         if (rules_.replace_dead_after != 0 && dead.size() > 1 && std::ranges::any_of(advice.down, is_overdue))
             parts.push_back(
                 "will not replace " + kit::joined(dead) +

@@ -46,16 +46,35 @@ std::vector<thrift::ChangeRingResponse> ask_each(const Session& session, const t
     return out;
 }
 
+/// Returns the route to the admin address that a node advertises. A loopback address may lead to another node.
+std::optional<Route> advertised_route(const Session& session, const thrift::NodeStanding& node) {
+    const auto address = parse_endpoints(node.admin_address, 0);
+    if (!address || address->size() != 1) return std::nullopt;
+    return brief_route(session, address->front());
+}
+
+/// Sends the request to the members that are up, so that the status shows a problem whichever of them is asked. It
+/// gives up at the first one that cannot be reached, because each would delay the next poll.
+void tell_members(const Session& session, const Seen& seen, const thrift::ChangeRingRequest& request) {
+    for (const thrift::NodeStanding& node : seen.nodes) {
+        const auto route = node.member && node.state == "alive" ? advertised_route(session, node) : std::nullopt;
+        if (!route) continue;
+        Connection<thrift::AshlarAdminClient> link(*route);
+        const auto status = link.ask(Repeat::never, &thrift::AshlarAdminClient::status);
+        if (!status) return;
+        if (status->node == node.node) (void)link.ask(Repeat::never, &thrift::AshlarAdminClient::change_ring, request);
+    }
+}
+
 /// Returns the value of Seen::attended. A node that does not respond at its admin address is of no use to a backup.
 std::set<std::string> find_attended(const Session& session, const std::vector<thrift::NodeStanding>& nodes) {
     thrift::StatusRequest request;
     request.__set_counters(true);
     std::set<std::string> out;
     for (const thrift::NodeStanding& node : nodes) {
-        if (!is_former_member(node)) continue;
-        const auto address = parse_endpoints(node.admin_address, 0);
-        if (!address || address->size() != 1) continue;
-        Connection<thrift::AshlarAdminClient> link(brief_route(session, address->front()));
+        const auto route = is_former_member(node) ? advertised_route(session, node) : std::nullopt;
+        if (!route) continue;
+        Connection<thrift::AshlarAdminClient> link(*route);
         link.take_waiting();
         const auto status = link.ask(Repeat::never, &thrift::AshlarAdminClient::status, request);
         if (status && status->node == node.node && is_attended(*status))
@@ -141,7 +160,8 @@ void Operator::recall() {
     for (const thrift::ChangeRingResponse& answer : ask_each(session_, request))
         if (answer.autoscale.written_s > noted_.written_s) noted_ = answer.autoscale;
     next_.recall(memory_of(noted_.memory, now(), now() - clocks_.first + clocks_.second));
-    noted_.sentences.clear();  // Problems that the previous autoscaler reported are logged again if they persist.
+    // Problems that the previous autoscaler reported are logged again if they persist, and otherwise withdrawn.
+    for (auto& [datacentre, sentence] : noted_.sentences) sentence.clear();
 }
 
 /// Sends the nodes the autoscaler's note, which holds its current problems and its state. An unchanged note is sent
@@ -161,6 +181,7 @@ void Operator::leave_note(const Seen& seen) {
     request.action = "note";
     request.__set_autoscale(note);
     ask_each(session_, request);
+    if (!note.sentences.empty() || !noted_.sentences.empty()) tell_members(session_, seen, request);
     noted_ = std::move(note);
     note_again_ = now() + noted_for_s;
 }

@@ -201,8 +201,11 @@ std::vector<std::string> OrderedMachines::troubles(const Seen& seen, const std::
                                                    std::int64_t now) const {
     std::vector<std::string> out, racks, left;
     const Memory::Rack* last = nullptr;
+    // A rack that is being retried is still reported if the cluster is waiting for the outcome.
+    const bool is_waiting = std::ranges::any_of(
+        seen.advice, [&](const auto& advice) { return advice.datacentre == datacentre && is_short(advice); });
     for (const auto& [where, rack] : memory_.racks) {
-        if (!lies_in(where, datacentre) || !is_passed_over(where, now)) continue;
+        if (!lies_in(where, datacentre) || !(is_waiting ? rack.is_hopeless : is_passed_over(where, now))) continue;
         racks.push_back(where.second);
         if (last == nullptr || rack.failed > last->failed) last = &rack;
     }

@@ -283,6 +283,37 @@ TEST(AutoscaleFailures, TheSavedStatePreservesSpecialCharactersAndSkipsInvalidLi
     EXPECT_EQ(read.orders.at("east-5").since, 20) << "by a clock that is ahead";
 }
 
+TEST(AutoscaleFailures, TheStatusSaysWhyNoMachineIsRequestedForAsLongAsOneIsNeeded) {
+    East east(3);
+    const auto status = [&](const Rules& rules) { return Autoscale(rules).troubles(east.seen, 0)["east"]; };
+    const std::string because = "autoscale cannot add nodes, because ";
+    east.set_advice("short", 3, 5);
+    EXPECT_EQ(status(growing), "");
+    EXPECT_EQ(status({.most = 3, .adds = true}), because + "--max-nodes is 3");
+    EXPECT_EQ(status({.most = 9}), because + "no node is waiting to join, and it has no --add-command");
+    east.add("east-4", false).epoch = 2;
+    east.seen.advice[0].waiting.clear();
+    EXPECT_EQ(status({.most = 4, .adds = true}),
+              because + "--max-nodes is 4, which includes the machines of removed nodes: stop east-4");
+    east.seen.nodes.back().datacentre = "west";
+    EXPECT_EQ(status(growing), because + "east-4 has started in the data centre west: fix or stop that node");
+    east.seen.advice[0].down = {"east-2"};
+    EXPECT_EQ(status(growing), because + "these nodes are down: east-2");
+    east.set_advice("steady", 3, 3);
+    EXPECT_EQ(status({.most = 3}), "");
+}
+
+TEST(AutoscaleFailures, ALackOfMachinesIsReportedWithoutABreakWhileTheAttemptsGoOn) {
+    Cloud cloud(returning, 4);
+    for (thrift::NodeStanding& node : cloud.seen.nodes) node.rack = "r1";
+    cloud.racks["r1"] = Does::hangs;
+    cloud.pass(11);
+    for (int minute = 0; minute < 600; ++minute) {
+        cloud.pass(1);
+        ASSERT_TRUE(cloud.status().starts_with("autoscale cannot start nodes in rack r1")) << minute;
+    }
+}
+
 TEST(AutoscaleFailures, ARejectedPlanIsShownInTheStatusUntilTheNextPoll) {
     East east(3);
     Autoscale scale(growing);
