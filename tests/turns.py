@@ -46,6 +46,7 @@ SHARES = {
     "mixed": (10, MIXED),
     "mixed-older": (15, MIXED),
     "released-clients": (8, [*DAEMON, "clients/cli"]),
+    "released-interfaces": (6, [*DAEMON, "clients/cli", "clients/cpp"]),
     "rocksdb": (5, [*DAEMON, "tests/contract", "tests/sim"]),
     "fuzz": (3, ["kernel", "server", "plugins", "interfaces", "tests/fuzz"]),
     "asan-process": (11, DAEMON),

@@ -46,6 +46,9 @@ if get_option('b_sanitize') == 'none'
   # The client libraries of earlier releases run their own tests against the current nodes.
   test('released-clients', process_python, args: [files('released_clients.py'), '--build', meson.project_build_root()],
     suite: 'released-clients', protocol: 'tap', timeout: 1800, is_parallel: false, depends: [ashlard, ashlar_command, plugin_modules])
+  # The last release's tests of the CLI and the APIs run against the current programs.
+  test('released-interfaces', process_python, args: [files('released_interfaces.py'), '--build', meson.project_build_root()],
+    suite: 'released-interfaces', protocol: 'tap', timeout: 1800, is_parallel: false, depends: [ashlard, ashlar_command, plugin_modules])
   # The packages that tools/package has made, on a bare root, and the container image made of them. `tools/package --test` runs
   # all of these cases.
   test('packages', process_python,

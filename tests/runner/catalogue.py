@@ -15,7 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROCESS = ROOT / "tests/process"
 CLIENTS = ROOT / "tests/clients"
 # These suites need earlier releases, packages or another build, which tools/check prepares.
-EXTENDED_SUITES = {"mixed", "mixed-older", "released-clients", "packages"}
+EXTENDED_SUITES = {"mixed", "mixed-older", "released-clients", "released-interfaces", "packages"}
 GTEST_CASE = re.compile(r"^(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\s*\)", re.MULTILINE)
 
 # Maps the name of a Meson test to the cases that are chosen from it, or to None if all are.
