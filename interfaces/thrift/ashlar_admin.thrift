@@ -580,6 +580,10 @@ struct ChangeRingResponse {
   /** From "plan": the number of partitions before and after it. */
   40: optional i32 partitions_now
   41: optional i32 partitions_then
+  /** The rate at which a node received data during recent rebalancing or rebuilds. Absent if none has been measured. */
+  42: optional i64 measured_bytes_per_second
+  /** Present if `seconds` rests on this assumed rate, because none has been measured. */
+  43: optional i64 assumed_bytes_per_second
 }
 struct DescribeTablesRequest {
   /** Empty for all tables. */

@@ -152,6 +152,10 @@ void fill_ring(const RingReport& report, thrift::ChangeRingResponse& answer) {
     answer.least_bytes = static_cast<std::int64_t>(report.least_bytes);
     answer.moved_milli = static_cast<std::int32_t>(report.moved_milli);
     answer.seconds = static_cast<std::int64_t>(report.seconds);
+    if (report.measured_bytes_per_second != 0)
+        answer.__set_measured_bytes_per_second(static_cast<std::int64_t>(report.measured_bytes_per_second));
+    if (report.assumed_bytes_per_second != 0)
+        answer.__set_assumed_bytes_per_second(static_cast<std::int64_t>(report.assumed_bytes_per_second));
     answer.busiest_now_milli = static_cast<std::int32_t>(report.busiest_now);
     answer.busiest_then_milli = static_cast<std::int32_t>(report.busiest_then);
     if (report.partitions_then != 0) {

@@ -71,6 +71,7 @@ json::object plan_json(const RingReport& plan) {
                                    node.disk_bytes});
     json::object out{{"moved_bytes", plan.moved_bytes},
                      {"seconds", plan.seconds},
+                     {"is_rate_assumed", plan.assumed_bytes_per_second != 0},
                      {"survives_before", survival_json(plan.before)},
                      {"survives_during", survival_json(plan.during)},
                      {"survives_after", survival_json(plan.after)},

@@ -125,6 +125,7 @@ interface Plan extends Table {
   plan?: string;
   moved_bytes: number;
   seconds: number;
+  is_rate_assumed?: boolean;
   survives_before: Survival;
   survives_during: Survival;
   survives_after: Survival;

@@ -131,6 +131,8 @@ void print_json(const thrift::ChangeRingResponse& ring, bool is_plan, Session& s
         document["warnings"] = json::array(ring.warnings.begin(), ring.warnings.end());
         document["waiting"] = json::array(ring.waiting.begin(), ring.waiting.end());
     }
+    if (ring.__isset.measured_bytes_per_second) document["measured_bytes_per_second"] = ring.measured_bytes_per_second;
+    if (ring.__isset.assumed_bytes_per_second) document["assumed_bytes_per_second"] = ring.assumed_bytes_per_second;
     if (ring.__isset.advice) document["advice"] = json_advice(ring.advice);
     document["hot_keys"] = json_hot_keys(ring.hot_keys);
     session.document(document);
@@ -162,6 +164,20 @@ std::string moved(const thrift::ChangeRingResponse& ring) {
     return ring.moved_bytes == 0 ? "moves little data" : "moves about " + bytes(ring.moved_bytes);
 }
 
+void print_assumed_rate(const thrift::ChangeRingResponse& ring, Session& session) {
+    if (ring.__isset.assumed_bytes_per_second)
+        session.out.line("this estimate assumes " + bytes(ring.assumed_bytes_per_second) +
+                         "/s for each receiving node, because no transfer has been measured yet");
+}
+
+/// Says on which rate the duration of a plan rests.
+void print_rate(const thrift::ChangeRingResponse& ring, Session& session) {
+    print_assumed_rate(ring, session);
+    if (ring.__isset.measured_bytes_per_second)
+        session.out.line("this estimate uses the last measured rate of " + bytes(ring.measured_bytes_per_second) +
+                         "/s for each receiving node");
+}
+
 /// Prints the end of a plan: the failures that the cluster survives, the warnings, and how to commit it.
 void print_ending(const thrift::ChangeRingResponse& ring, Session& session) {
     session.out.line("survives the loss of: " + survives(ring.before) + " now; " + survives(ring.during) +
@@ -190,6 +206,7 @@ void print_balance(const thrift::ChangeRingResponse& ring, Session& session) {
     print_hot_keys(ring, session);
     if (ring.no_gain.empty()) {
         session.out.line(moved(ring) + " in about " + minutes(ring.seconds) + " to even out the " + ring.evens_out);
+        print_rate(ring, session);
         return print_ending(ring, session);
     }
     for (const std::string& warning : ring.warnings) session.out.line("warning: " + escape(warning));
@@ -209,6 +226,7 @@ void print_plan(const thrift::ChangeRingResponse& ring, Session& session) {
     session.out.line("");
     session.out.line(moved(ring) + " (" + ratio_text(ring.moved_milli) + " times the minimum) in about " +
                      minutes(ring.seconds));
+    print_rate(ring, session);
     session.out.line("busiest node relative to the mean: " + ratio_text(ring.busiest_now_milli) + " now, " +
                      ratio_text(ring.busiest_then_milli) + " afterwards");
     print_ending(ring, session);
@@ -238,6 +256,7 @@ void print_status(const thrift::ChangeRingResponse& ring, Session& session) {
                          std::to_string(ring.partitions_joint) + " of them in transfer" + epoch +
                          (ring.paused ? "; paused, continue with: ashlar cluster resume" : ""));
         if (ring.seconds != 0) session.out.line("time left: about " + minutes(ring.seconds));
+        print_assumed_rate(ring, session);
         if (!ring.waits_for.empty()) session.out.line("waiting: " + escape(ring.waits_for));
     }
     for (const std::string& warning : ring.warnings) session.out.line("warning: " + escape(warning));

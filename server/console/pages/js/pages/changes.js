@@ -103,7 +103,8 @@ function planned(plan, view, epoch, down) {
   return h(
     'div',
     {class: 'plan'},
-    h('p', {class: 'lead'}, `This plan moves ${bytes(plan.moved_bytes)} in about ${span(plan.seconds)}. The cluster stays available.`),
+    h('p', {class: 'lead'}, `This plan moves ${bytes(plan.moved_bytes)} in about ${span(plan.seconds)}` +
+      `${plan.is_rate_assumed ? ', at an assumed rate, because no transfer has been measured yet' : ''}. The cluster stays available.`),
     h(
       'ul',
       {class: 'then'},
