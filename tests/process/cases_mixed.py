@@ -6,7 +6,9 @@ import os
 import shutil
 
 from cases_crdt import increment
+from cases_elastic import PatientTraffic
 from cases_feed import caught_up, fill
+from cases_moving import COPIES_STORED, counter, put_all
 from cases_tls_nodes import keys
 from client import *  # noqa: F403
 from harness import PATIENCE_S, Cli, plugin_directory, wait_until
@@ -173,6 +175,46 @@ class Rebalancing(Mixed):
             with cluster.store(number) as store:
                 wait_until("all of them, without n3", lambda: not missing(store, keys, ALL))
         self.equal(cluster)
+
+    def join_beside_writes(self, cluster, newcomer):
+        """Adds n4 while clients write through every member, and checks that none of their writes fails or is lost."""
+        cli = Cli(cluster.daemons[1])
+        wait_until("n4 to wait", lambda: b"n4 is waiting to join" in cli("cluster", "status").stdout)
+        traffic = PatientTraffic(cluster.stores(0, 1, 2), "beside", pause_s=0.01)
+        self.addCleanup(traffic.join)
+        planned = cli("--json", "cluster", "plan", "--join", "n4")
+        self.assertEqual(planned.returncode, 0, planned.stderr)
+        begun = cli("cluster", "commit", json.loads(planned.stdout)["plan"])
+        self.assertEqual(begun.returncode, 0, begun.stderr)
+        wait_until("the end of rebalancing", lambda: b"no rebalancing in progress" in cli("cluster", "status").stdout, 4 * PATIENCE_S)
+        self.assertEqual(traffic.join().errors, [])
+        cluster.daemons.append(newcomer)
+        cluster.wait_settled()
+        with cluster.store(3) as store:
+            self.assertEqual(lost(store, traffic.acknowledged, ALL), [])
+        self.equal(cluster)
+
+    def test_a_new_node_loads_data_from_both_versions_while_clients_write(self):
+        # Each partition is large enough to be loaded directly into SSTables.
+        few = {"partitioner__equal_partitions__partitions": "16"}
+        cluster = self.cluster(OLD, NEW, OLD, **few)
+        values = {b"large-%04d" % number: os.urandom(10_000) for number in range(10000)}
+        put_all(cluster, list(values), values.get)
+        newcomer = cluster.newcomer("n4", cluster__join="manual", **{**SMALL, **few}).start()
+        self.join_beside_writes(cluster, newcomer)
+        self.assertGreater(counter(newcomer, COPIES_STORED), 0)
+        with cluster.store(3) as store:
+            for key, value in list(values.items())[::25]:
+                read = store.get(GetRequest(table="default", key=key, options=ALL))
+                self.assertTrue([version.value for version in read.values] == [value], key)
+
+    def test_an_old_node_joins_new_ones_while_clients_write_and_is_sent_no_early_copies(self):
+        cluster = self.cluster(NEW, NEW, NEW)
+        newcomer = cluster.newcomer("n4", cluster__join="manual", **SMALL)
+        newcomer.run_by(self.old)
+        self.join_beside_writes(cluster, newcomer.start())
+        self.assertEqual([cluster.counter(number, 'early_copies{result="sent"}') for number in range(3)], [0, 0, 0])
+        self.assertGreater(sum(cluster.counter(number, 'early_copies{result="skipped"}') for number in range(3)), 0)
 
 
 class TlsAndFeeds(Mixed):

@@ -58,6 +58,7 @@ TEST(Gossip, WhatAnOlderNodeCannotPassOnStaysAsItWasKnown) {
     cluster.add_node(2);
     cluster.add_node(3);
     cluster.at(3).members.self().resources = {.is_reported = true, .disk_reads = 7};
+    cluster.at(3).members.self().received_bytes_per_second = 8;
     ASSERT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(10)));
     cluster.run(seconds(10));
     EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->resources.disk_reads, 7u);
@@ -67,6 +68,7 @@ TEST(Gossip, WhatAnOlderNodeCannotPassOnStaysAsItWasKnown) {
     for (int second = 0; second < 5; ++second) {
         cluster.run(seconds(1));
         EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->resources.disk_reads, 7u);
+        EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->received_bytes_per_second, 8u);
     }
 }
 

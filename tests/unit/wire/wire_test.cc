@@ -263,6 +263,33 @@ TEST(WireCodec, ReasonsAndQuestionsAboutRetriesAreSentOnlyFromProtocol18On) {
     }
 }
 
+TEST(WireCodec, TheFieldsOfProtocol19DoNotSurviveInAMessageThatIsReusedForAnOlderOne) {
+    WriteRequest copy;
+    copy.is_early_copy = true;
+    FetchRequest fetch;
+    fetch.may_compress = true;
+    FetchResponse page;
+    page.compressed = {"block", 9};
+    RosterEntry entry;
+    entry.received_bytes_per_second = 7;
+    for (const std::uint8_t protocol : {18, 19}) {
+        Bytes bytes;
+        const auto resent = [&](Message message) {
+            bytes.clear();
+            encode(message, bytes, protocol);
+            EXPECT_TRUE(decode(bytes, message, protocol)) << name_of(message);
+            return message;
+        };
+        const bool is_new = protocol == 19;
+        EXPECT_EQ(std::get<WriteRequest>(resent(copy)).is_early_copy, is_new);
+        EXPECT_EQ(std::get<RelayRequest>(resent(RelayRequest{copy, {}, {}})).write.is_early_copy, is_new);
+        EXPECT_EQ(std::get<FetchRequest>(resent(fetch)).may_compress, is_new);
+        EXPECT_EQ(std::get<FetchResponse>(resent(page)).compressed.block, is_new ? "block" : "");
+        EXPECT_EQ(std::get<GossipDelta>(resent(GossipDelta{{entry}, {}})).entries[0].received_bytes_per_second,
+                  is_new ? 7u : 0u);
+    }
+}
+
 TEST(WireCodec, AResponseCarriesItsLongestWait) {
     const WriteResponse said{Ref{2}, {}, true, {{WaitCause::disk, NodeId{3}, {}, milliseconds(40)}, milliseconds(41)}};
     Bytes bytes;

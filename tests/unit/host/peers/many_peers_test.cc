@@ -142,6 +142,31 @@ TEST(ManyPeers, AQueueThatLargeEntriesHaveFilledHasABoundedReserveForSmallMessag
     EXPECT_LE(small + medium, limits.queue_bytes / 8);
 }
 
+TEST(ManyPeers, EarlyCopiesForASlowNodeLeaveMostOfItsQueueToOtherWrites) {
+    PeerLimits limits = patient_limits();
+    limits.queue_bytes = 1 << 20;
+    PeerNode node({.node = 1, .limits = limits});
+    const BlackHole slow;
+    std::size_t copies = 0, writes = 0;
+    node.on_loop([&] {
+        const Bytes entry(500, 'e');
+        const auto fill = [&](bool is_early_copy) {
+            wire::WriteRequest write;
+            write.entry = entry;
+            write.is_early_copy = is_early_copy;
+            std::size_t queued = 0;
+            while (queued < limits.queue_bytes && node.link().send({NodeId{2}, slow.address()}, write))
+                queued += entry.size();
+            return queued;
+        };
+        copies = fill(true);
+        writes = fill(false);
+    });
+    EXPECT_GT(copies, limits.queue_bytes / 16);
+    EXPECT_LE(copies, limits.queue_bytes / 8);
+    EXPECT_GT(writes, limits.queue_bytes * 3 / 4);
+}
+
 TEST(ManyPeers, IdleConnectionsCloseWithoutThePeerBeingReportedAsLost) {
     PeerLimits limits = patient_limits();
     limits.heartbeat = milliseconds(20);
