@@ -60,7 +60,9 @@ int main(int count, char** arguments) {
 
     GByteArray *key = bytes_of(arguments[3]), *value = bytes_of(arguments[4]);
     AshlarPutRequest* put = g_object_new(ASHLAR_TYPE_PUT_REQUEST, "table", "default", "key", key, "value", value, NULL);
-    AshlarGetRequest* get = g_object_new(ASHLAR_TYPE_GET_REQUEST, "table", "default", "key", key, NULL);
+    // The code that is generated for C sends no default values, so knows_value must be set here.
+    AshlarGetRequest* get =
+        g_object_new(ASHLAR_TYPE_GET_REQUEST, "table", "default", "key", key, "knows_value", "yes", NULL);
     // Each call needs a new response object.
     AshlarPutResponse* stored = g_object_new(ASHLAR_TYPE_PUT_RESPONSE, NULL);
     AshlarGetResponse* found = g_object_new(ASHLAR_TYPE_GET_RESPONSE, NULL);

@@ -367,6 +367,12 @@ struct GetRequest {
   5: optional i64 touch_s
   /** Like touch_s, in milliseconds. It takes precedence; send both, as with PutRequest.ttl_ms. Since API_VERSION 11. */
   6: optional i64 touch_ms
+  /**
+   * Tells the node that the client knows GetResponse.value, which some earlier clients cannot skip. Only its presence
+   * matters, and generated code sends it by default, except in C, in Rust and with Go's NewGetRequest. It is not needed
+   * after a `hello` with an api_version. Since API_VERSION 13.
+   */
+  7: optional string knows_value = "yes"
 }
 struct GetResponse {
   1: i32 status
@@ -392,7 +398,8 @@ struct GetResponse {
   6: optional bool serial
   /**
    * The value of the key, or absent if the key does not exist. If there are siblings, this is the one that was written
-   * last. It is also absent if the siblings are so large that the response has no room for a copy. Since API_VERSION 13.
+   * last. It is also absent if the siblings are so large that the response has no room for a copy. The client must have
+   * sent GetRequest.knows_value or stated its API version. Since API_VERSION 13.
    */
   7: optional binary value
   /**

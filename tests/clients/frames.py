@@ -33,6 +33,7 @@ UNUSED = {
     "ScanRequest.page": "sent for the second page: the case scan-survives-empty-and-lost-pages",
     "ScanRequest.purpose": "for the command, whose exports and removals by prefix are audited",
     "Consistency.strict": "for nodes before 0.3.0",
+    "GetRequest.knows_value": "for clients that read GetResponse.value",
     "RequestOptions.sync": "a setting of the node",
     "PutRequest.overwrite": "sent only if the read before a put fails: the case write-overwrites-when-its-read-is-unavailable",
     "PutRequest.written_us": "for imports",
@@ -60,6 +61,10 @@ def options(write: bool = False, **more: Any) -> Any:
     return t.RequestOptions(timeout_ms=0, request_id=ID if write else None, traceparent="00-trace-01", **more)
 
 
+def get_request(*fields: Any, **more: Any) -> Any:
+    return t.GetRequest(*fields, knows_value=None, **more)
+
+
 def level(number: int, replicas: int | None = None, owners_only: bool | None = None) -> dict[str, Any]:
     return {"consistency": t.Consistency(level=number, replicas=replicas, owners_only=owners_only)}
 
@@ -70,24 +75,24 @@ INCREMENT = bytes.fromhex("cd63726474010100010a")
 
 # Each sample has a command, the call and the request that it must produce, and the expected reply (... if that is not checked).
 SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
-    ({"do": "get", "key": "cup"}, "get", t.GetRequest("t", b"cup", options()),
+    ({"do": "get", "key": "cup"}, "get", get_request("t", b"cup", options()),
      {"exists": True, "value": "tea", "written_ms": 1700000000000, "expires_ms": END // 1000, "degraded": True}),
-    ({"do": "get", "key": "cup", "consistency": "quorum"}, "get", t.GetRequest("t", b"cup", options(**level(5))), ...),
-    ({"do": "get", "key": "cup", "consistency": 2}, "get", t.GetRequest("t", b"cup", options(**level(1, 2))), ...),
-    ({"do": "get", "key": "cup", "consistency": "quorum", "owners_only": True}, "get", t.GetRequest("t", b"cup", options(**level(5, owners_only=True))), ...),
+    ({"do": "get", "key": "cup", "consistency": "quorum"}, "get", get_request("t", b"cup", options(**level(5))), ...),
+    ({"do": "get", "key": "cup", "consistency": 2}, "get", get_request("t", b"cup", options(**level(1, 2))), ...),
+    ({"do": "get", "key": "cup", "consistency": "quorum", "owners_only": True}, "get", get_request("t", b"cup", options(**level(5, owners_only=True))), ...),
     ({"do": "save", "key": "cup", "value": "tea"}, "put",
      t.PutRequest(**WRITTEN, context=CONTEXT, ttl_s=0, options=options(True), expires_us=END), None),
     ({"do": "put", "key": "cup", "value": "tea"}, "put", t.PutRequest(**WRITTEN, context=CONTEXT, options=options(True)), None),
-    ({"do": "put", "key": "cup", "value": "tea"}, "get", t.GetRequest("t", b"cup", options(), without_values=True), None),
+    ({"do": "put", "key": "cup", "value": "tea"}, "get", get_request("t", b"cup", options(), without_values=True), None),
     ({"do": "put", "key": "cup", "value": "tea", "ttl_s": 60, "consistency": "all"}, "put",
      t.PutRequest(**WRITTEN, context=CONTEXT, ttl_s=60, options=options(True, **level(6))), None),
     ({"do": "operate", "key": "cup", "type": "counter", "steps": [["increment", 5]]}, "put",
      t.PutRequest("t", b"cup", INCREMENT, ttl_s=0, options=options(True), operation=True), 7),
     ({"do": "remove", "key": "cup"}, "remove", t.RemoveRequest("t", b"cup", CONTEXT, options(True)), True),
-    ({"do": "get", "key": "cup"}, "get", t.GetRequest("t", b"cup", options()), ...),
+    ({"do": "get", "key": "cup"}, "get", get_request("t", b"cup", options()), ...),
     ({"do": "save_if_unchanged", "key": "cup", "value": "tea", "ttl_s": 60}, "put_if",
      t.PutIfRequest(**WRITTEN, expected=CONTEXT, ttl_s=60, options=options(True)), True),
-    ({"do": "get", "key": "cup"}, "get", t.GetRequest("t", b"cup", options()), ...),
+    ({"do": "get", "key": "cup"}, "get", get_request("t", b"cup", options()), ...),
     ({"do": "save_if_unchanged", "key": "cup", "value": "tea"}, "put_if",
      t.PutIfRequest(**WRITTEN, expected=CONTEXT, ttl_s=0, options=options(True), expires_us=END), True),
     ({"do": "get_many", "keys": ["cup"]}, "multi_get", t.MultiGetRequest("t", [b"cup"], options()), ...),
@@ -97,7 +102,7 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
     ({"do": "keys", "prefix": "cu"}, "scan", t.ScanRequest("t", limit=0, prefix=b"cu", keys_only=True, options=options()), ["cup"]),
     ({"do": "scan", "prefix": "cu", "from_key": "cub", "to_key": "cut", "reverse": True, "limit": 5}, "scan",
      t.ScanRequest("t", limit=5, prefix=b"cu", reverse=True, options=options(), from_key=b"cub", to_key=b"cut"), [["cup", "tea"]]),
-    ({"do": "get", "key": "cup", "touch_s": 60}, "get", t.GetRequest("t", b"cup", options(), touch_s=60), ...),
+    ({"do": "get", "key": "cup", "touch_s": 60}, "get", get_request("t", b"cup", options(), touch_s=60), ...),
     # The case increment-frames-as-written uses these samples, because they need a serial table.
     ({"do": "increment", "key": "cup", "by": "1"}, "increment", t.IncrementRequest("t", b"cup", 1, options=options(True)), "7"),
     ({"do": "increment", "key": "cup", "by": "-2", "min": "0", "max": str(2**63 - 1), "ttl_s": 60}, "increment",

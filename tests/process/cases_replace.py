@@ -155,6 +155,13 @@ class Replace:
                 read = self.get(store)
                 self.assertEqual((read.value, [version.value for version in read.values]), (value, [b"tea"]))
 
+    def test_a_client_that_may_not_know_value_gets_it_only_after_stating_its_api_version(self):
+        self.replace(b"\xff")
+        request = GetRequest(table=self.table, key=self.key, knows_value=None)
+        self.assertIsNone(self.store.get(request).value)
+        self.store.hello(HelloRequest(api_version=13))
+        self.assertEqual(self.store.get(request).value, b"\xff")
+
     def test_the_largest_siblings_that_a_node_accepts_are_returned_with_value(self):
         siblings = [letter * 4_100_000 for letter in (b"a", b"b")]
         for sibling in siblings:

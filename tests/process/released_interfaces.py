@@ -43,8 +43,6 @@ LEFT_OUT = {
         ("cases_repair.Repair.test_a_node_of_another_epoch_is_compared_once_it_has_caught_up",),
     "It needs an installed service or the libraries' test programs, which this check does not prepare.":
         ("cases_doctor.SystemdService.*", "cases_quota.WithLibraries.*"),
-    "This is a known break, which docs/compatibility.md describes: without its C codec, Thrift's Python library decodes an unknown field as "
-    "UTF-8, and so cannot skip a binary GetResponse.value.": ("cases_calls.Compact.test_bytes_come_back_as_they_went",),
 }
 
 

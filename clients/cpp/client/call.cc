@@ -168,6 +168,7 @@ void raise_unapplied(const Fault& fault) {
 
 Entry Call::read(const std::string& key, bool without_values, Ttl touch) {
     thrift::GetRequest request;
+    request.__isset.knows_value = false;  // The library reads only `values`.
     request.__set_key(key);
     if (without_values) request.__set_without_values(true);
     if (touch) request.__set_touch_s(touch->count());

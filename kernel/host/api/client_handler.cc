@@ -26,8 +26,7 @@ bool ClientHandler::take(Connection& from, View payload) {
     auto head = read_head(payload);
     if (!head || head->type != message_call) return false;
     ClientMethod method = client_method(head->method);
-    const bool with_newest_value = has_current_reads(from.user().api_version) && !from.user().omits_newest_value;
-    ReplyTo to{head->format, head->number, method_name(method), with_newest_value};
+    const ReplyTo to{head->format, head->number, method_name(method)};
     const bool has_hot_codec =
         (ClientMethod::get <= method && method <= ClientMethod::exists) || method == ClientMethod::replace;
     if (has_hot_codec && head->format == WireFormat::binary) return handle_hot(from, *head, method, to);
@@ -65,7 +64,7 @@ bool ClientHandler::handle_generated(Connection& from, View payload, ClientMetho
     return true;
 }
 
-void ClientHandler::hand_over(Connection& from, const ReplyTo& to, const RequestOptions& options, Result<void> verdict,
+void ClientHandler::hand_over(Connection& from, ReplyTo to, const RequestOptions& options, Result<void> verdict,
                               port::Request& node_request) {
     const Instant now = sink_.now().steady;
     if (verdict) verdict = apply_options(options, rules_, now, node_request);
@@ -76,6 +75,7 @@ void ClientHandler::hand_over(Connection& from, const ReplyTo& to, const Request
     }
     node_request.user = &from.user();
     apply_api_version(from.user().api_version, options, node_request);
+    to.with_newest_value = !from.user().omits_newest_value && knows_newest_value(from.user().api_version, options);
     node_request.unread = from.unread();
     node_request.ticket = calls_.open(from, to, node_request, Instant{now.us - node_request.unread.us});
     sink_.step(&node_request);

@@ -44,7 +44,7 @@ private:
     bool handle_generated(Connection& from, View payload, ClientMethod method, const ReplyTo& to);
     bool handle_hello(Connection& from, View payload, const ReplyTo& to);
     bool handle_ring(Connection& from, View payload, const ReplyTo& to);
-    void hand_over(Connection& from, const ReplyTo& to, const RequestOptions& options, Result<void> verdict,
+    void hand_over(Connection& from, ReplyTo to, const RequestOptions& options, Result<void> verdict,
                    port::Request& node_request);
 
     PendingCalls& calls_;

@@ -51,6 +51,7 @@ void fill(const thrift::GetRequest& from, ParsedRequest& out) {
     out.node_request.item.without_values = from.__isset.without_values && from.without_values;
     if (from.__isset.touch_s) out.options.touch_s = from.touch_s;
     if (from.__isset.touch_ms) out.options.touch_ms = from.touch_ms;
+    out.options.knows_value = from.__isset.knows_value;
 }
 void fill(const thrift::ExistsRequest& from, ParsedRequest& out) {
     out.node_request.item.key = from.key;
@@ -166,6 +167,8 @@ void fill(const thrift::ChangesRequest& from, ParsedRequest& out) {
 template <class Args>
 ReadOutcome parse(port::Call call, WireFormat format, View payload, ParsedRequest& out) {
     auto args = std::make_shared<Args>();
+    // The generated code treats a field with a default value as set, whether or not the client has sent it.
+    if constexpr (requires { args->request.knows_value; }) args->request.__isset.knows_value = false;
     ReadOutcome outcome = read_args(format, payload, *args);
     out.node_request.call = call;
     if (outcome != ReadOutcome::fine) return outcome;

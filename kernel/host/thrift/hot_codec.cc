@@ -98,8 +98,10 @@ void read_get(HotReader& in, port::Request& node_request, RequestOptions& option
             options.touch_s = in.i64();
         else if (f.is(6, i64) && node_request.call == port::Call::get)
             options.touch_ms = in.i64();
-        else
+        else {
+            options.knows_value |= f.is(7, string);
             in.skip(f.type, 2);
+        }
     }
 }
 

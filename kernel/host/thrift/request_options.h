@@ -25,7 +25,8 @@ struct RequestOptions {
     std::int64_t copied_until_us = 0;
     std::optional<std::int64_t> ttl_s, ttl_ms;
     std::int64_t touch_s = 0, touch_ms = 0;
-    bool strict = false;  ///< The former name of owners_only. It is ignored if owners_only is set.
+    bool knows_value = false;  ///< The request has GetRequest.knows_value.
+    bool strict = false;       ///< The former name of owners_only. It is ignored if owners_only is set.
     std::optional<bool> owners_only;
     View traceparent;
     port::Mirroring mirroring;
@@ -34,10 +35,16 @@ struct RequestOptions {
 Result<void> apply_options(const RequestOptions& options, const DeadlineRules& rules, Instant now,
                            port::Request& node_request);
 
-/// Whether a client that has stated this API version, or 0 for none, is sent degraded reads and GetResponse.value.
+/// Whether a client that has stated this API version, or 0 for none, is sent degraded reads.
 inline bool has_current_reads(std::int32_t version) {
     constexpr std::int32_t with_degraded_reads = 13;
     return version == 0 || version >= with_degraded_reads;
+}
+
+/// Whether a client can read GetResponse.value. Thrift's Python library fails to skip an unknown field that is not
+/// UTF-8.
+inline bool knows_newest_value(std::int32_t version, const RequestOptions& options) {
+    return version == 0 ? options.knows_value : has_current_reads(version);
 }
 
 /// Gives a request the meaning that it has in the API version that its client has stated, or 0 if it has stated none.

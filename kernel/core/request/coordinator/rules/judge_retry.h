@@ -9,7 +9,7 @@
 // the write reads first and one of the replicas that respond does. Any further check would rely on the client's clock,
 // and refuse good writes.
 //
-// The table under "Retried writes" in docs/consistency.md is the specification, and decision 152 has the reasons.
+// "Request IDs" in docs/internals/request-limits.md is the specification, and decision 152 has the reasons.
 #pragma once
 
 #include "request/coordinator/rules/key_request.h"
