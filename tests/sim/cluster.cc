@@ -155,6 +155,7 @@ void Cluster::build() {
         reports.complain = [this, i](const std::string& what) { complain(kit::text("n", i, ": ", what)); };
         // A discarded block can take writes with it that were made after the damage (decision 154).
         reports.discarded_block = [this] { model_->disk_lost(); };
+        reports.loaded = [this] { ++verdict_.loads; };
         reports.wiped = [this, i] {
             // Who has left the ring has nothing to lose.
             if (i < storm_.nodes || is_member(*posts_[i])) model_->disk_lost();

@@ -63,6 +63,7 @@ struct Reports {
     std::function<bool(const wire::Sender&, const wire::Message&)> intercepts = nullptr;
     std::function<std::uint32_t()> busy = nullptr;  ///< x 1000; none: it is the busier the more happens to it
     std::function<void()> discarded_block = [] {};
+    std::function<void()> loaded = [] {};  ///< A bulk load has been committed.
 };
 
 }  // namespace ashlar::sim

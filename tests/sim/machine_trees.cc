@@ -15,7 +15,8 @@ bool Machine::audits_trees() const {
     const Sabotage bug = recipe_.sabotage;
     return !rotten_ && !has_lost_silently_ &&
            (bug == Sabotage::none || bug == Sabotage::skip_first_write || bug == Sabotage::drop_dirty_marks ||
-            bug == Sabotage::ignore_overflow || bug == Sabotage::accept_torn_save || bug == Sabotage::save_unsynced);
+            bug == Sabotage::ignore_overflow || bug == Sabotage::accept_torn_save || bug == Sabotage::save_unsynced ||
+            bug == Sabotage::show_load_late);
 }
 
 void Machine::audit_heard(NodeId from, const wire::Message& message) {

@@ -145,6 +145,7 @@ void print(const Sums& sums, long long took_ms) {
         number(sums.ran), number(sums.failed.size()), number(sums.orders), number(sums.acked), number(sums.checks),
         number(sums.crashes), number(sums.frames), number(sums.differing), number(sums.traces), took_ms / 1000,
         took_ms / 100 % 10, static_cast<long long>(sums.lasted.us / 1000 / std::max(1LL, took_ms)));
+    if (sums.loads != 0) std::printf("bulk loads: %llu committed\n", number(sums.loads));
     if (const ashlar::sim::FeedCounts& feed = sums.feed; feed.pages + feed.watch_reads != 0)
         std::printf(
             "followers: %llu pages, %llu changes outside of snapshots (%llu of them duplicates), %llu first and %llu "

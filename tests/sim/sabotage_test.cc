@@ -105,6 +105,7 @@ constexpr Planted in_clusters[] = {
     BUG(skip_first_write, cluster),
     BUG(drop_dirty_marks, cluster),
     BUG(fill_unsynced, moving),
+    BUG(show_load_late, moving, "wrong hash"),
     BUG(shift_halves, "--nodes 5 --seconds 20 --without tables --with doubling"),
     BUG(hire_twice, "--days 1"),
     BUG(keep_old_rights, "--rights --nodes 3 --seconds 20 --without tables"),
@@ -184,6 +185,12 @@ TEST(Simulator, TheSameSeedLeavesTheSameTrace) {
         EXPECT_EQ(run(plan_of(options, 3002)).trace_hash, trace) << options;
         EXPECT_NE(run(plan_of(options, 3003)).trace_hash, trace) << options;
     }
+}
+
+TEST(Simulator, MovesUseBulkLoads) {
+    std::uint64_t seed = 1;
+    while (seed <= seeds_max && run(plan_of(moving, seed)).loads == 0) ++seed;
+    EXPECT_LE(seed, seeds_max);
 }
 
 TEST(Simulator, EveryClusterHasTheFaultsThatAreAskedFor) {

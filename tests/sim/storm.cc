@@ -130,6 +130,7 @@ void draw_trees(Storm& storm, Swarm& swarm, SeededRandom random) {
     // With more data, a pass at that rate would take too long.
     storm.silent_loss = verifies_often && random.one_in(2) && storm.tables == 0 && swarm.value_bytes <= 1'000;
     if (random.one_in(2)) limits.tree_save_interval = milliseconds(100);
+    swarm.load_bytes_least = std::array<std::uint64_t, 4>{1, 1, 1'000, 4 << 20}[random.below(4)];
 }
 
 void draw_older(Storm& storm, SeededRandom random) {

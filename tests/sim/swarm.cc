@@ -139,7 +139,7 @@ std::string Swarm::describe() const {
                      full_disk_every.us, " us, sync failure ", sync_failure, ", write failure ", write_failure,
                      ", read failure ", read_failure, ", inside ", crash_inside_work, "; buckets of ",
                      limits.keys_per_bucket, ", batches of ", limits.tracked_keys_most, ", verified in ",
-                     limits.verify_interval.us, " us",
+                     limits.verify_interval.us, " us, loads from ", load_bytes_least, " bytes",
                      merge == 0 ? std::string() : kit::text("; merge ", merge, " on ", merged_keys),
                      list == 0 ? std::string() : kit::text("; list ", list, " of ", groups, " groups, touch ", touch));
 }

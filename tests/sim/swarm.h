@@ -144,6 +144,8 @@ enum class Sabotage : std::uint8_t {
     // Of read errors.
     hide_read_errors = 210,  ///< the node does not hear that reads of its disk have failed
     keep_unreadable_blocks,  ///< a block in a bad sector is never repaired
+    // Of bulk loads.
+    show_load_late = 220,  ///< loaded entries become visible only after their buckets were hashed again
 };
 
 /// What keys look like: it matters where their order decides who owns them.
@@ -182,6 +184,7 @@ struct Swarm {
     Duration turn_delay_max{200};
     std::uint64_t foggy = 0;  ///< look-ups that say needs_disk although memory could tell
     port::Limits limits;
+    std::uint64_t load_bytes_least = 1;  ///< A missing range of this size is fetched into a bulk load.
     std::uint64_t lease_block = 1024;
     std::map<std::string, std::string> engine_settings;
     // Faults.

@@ -10,11 +10,12 @@
 #include <utility>
 
 #include "ashlar/storage_engine.h"
+#include "features/serial/forgotten_ids.h"
 #include "key_watch.h"
 #include "kit/serial_entry.h"
-#include "features/serial/forgotten_ids.h"
 #include "swarm.h"
 #include "tables/hint_record.h"
+#include "veiled_load.h"
 
 namespace ashlar::sim {
 
@@ -84,6 +85,7 @@ public:
     }
     std::unique_ptr<Work> maintain(std::uint64_t budget_bytes, WallTime now) noexcept override {
         forget(now);
+        show_late_entries(now);
         return engine_.maintain(budget_bytes, now);
     }
     std::unique_ptr<Work> checkpoint(const std::string& directory) noexcept override {
@@ -107,6 +109,23 @@ public:
         ++retirements_;
         return engine_.retire(retirement);
     }
+    std::unique_ptr<BulkLoad> load(TableId table, TokenRange tokens) noexcept override {
+        // The other injected bugs act on apply(), which must therefore see all entries.
+        const bool fakes = sabotage_ == Sabotage::show_load_late;
+        if (sabotage_ != Sabotage::none && !fakes) return nullptr;
+        std::unique_ptr<BulkLoad> load = engine_.load(table, tokens);
+        if (load == nullptr) return nullptr;
+        using Fate = VeiledLoad::Fate;
+        Fate fate = fakes ? Fate::is_faked : Fate::commits;
+        if (random_.below(1'000'000) < foggy_) fate = random_.one_in(2) ? Fate::waits_once : Fate::is_cancelled;
+        return std::make_unique<VeiledLoad>(std::move(load), fate, [this](std::vector<LoadedEntry> entries) {
+            for (const LoadedEntry& entry : entries) watch_write(node_, entry.write());
+            if (loaded_) loaded_(entries.size());
+            if (sabotage_ == Sabotage::show_load_late) late_.insert(late_.end(), entries.begin(), entries.end());
+        });
+    }
+    /// Calls `loaded` with the number of entries whenever a load has been committed.
+    void on_load(std::function<void(std::size_t)> loaded) { loaded_ = std::move(loaded); }
     std::optional<TableSizes> table_sizes() const noexcept override { return engine_.table_sizes(); }
     EngineStats stats() const noexcept override {
         EngineStats stats = engine_.stats();
@@ -145,6 +164,14 @@ private:
         void run() noexcept override {}
         Result<void> finish() noexcept override { return {}; }
     };
+    void show_late_entries(WallTime now) {
+        if (late_.empty()) late_since_ = now;
+        if (now < late_since_ + milliseconds(500)) return;
+        for (const LoadedEntry& entry : std::exchange(late_, {})) {
+            const Write write = entry.write();
+            (void)engine_.apply({&write, 1});
+        }
+    }
     /// Each time everything is written anew: so often that it is early, and so seldom that it ends.
     void forget(WallTime now) {
         if (tables_.empty() || (forgot_at_ <= now && now < forgot_at_ + seconds(2))) return;
@@ -185,6 +212,9 @@ private:
     std::function<void(const Write&)> observer_;
     std::function<void()> rejected_;
     Sequence pretended_ = 0;
+    std::function<void(std::size_t)> loaded_;
+    std::vector<LoadedEntry> late_;  ///< Committed entries that are not visible yet.
+    WallTime late_since_{0};
 };
 
 }  // namespace ashlar::sim

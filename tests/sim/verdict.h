@@ -45,6 +45,7 @@ struct Verdict {
     std::uint64_t crashes = 0;
     std::uint64_t frames = 0;
     std::uint64_t differing = 0;  ///< keys whose owners were not equal before anybody read them at the end
+    std::uint64_t loads = 0;      ///< bulk loads that were committed
     Duration lasted;              ///< in virtual time, to the last look behind the faults
     FeedCounts feed;
     AvailabilityCounts availability;

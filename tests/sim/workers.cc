@@ -22,7 +22,7 @@ constexpr std::uint64_t idle = UINT64_MAX;
 struct Record {
     enum class State : std::uint8_t { untouched, well, wrong };
     State state = State::untouched;
-    std::uint64_t orders = 0, acked = 0, checks = 0, crashes = 0, frames = 0, differing = 0, trace = 0;
+    std::uint64_t orders = 0, acked = 0, checks = 0, crashes = 0, frames = 0, differing = 0, loads = 0, trace = 0;
     Duration lasted;
     FeedCounts feed;
     AvailabilityCounts availability;
@@ -137,6 +137,7 @@ private:
                                   verdict.crashes,
                                   verdict.frames,
                                   verdict.differing,
+                                  verdict.loads,
                                   verdict.trace_hash,
                                   verdict.lasted,
                                   verdict.feed,
@@ -211,6 +212,7 @@ private:
             out.crashes += record.crashes;
             out.frames += record.frames;
             out.differing += record.differing;
+            out.loads += record.loads;
             out.traces = out.traces * 31 + record.trace;
             out.lasted = out.lasted + record.lasted;
             out.feed += record.feed;

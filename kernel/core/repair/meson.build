@@ -12,5 +12,5 @@ kernel_sources += files(
   'hash_tree/bucket_tree_sizes.cc', 'hash_tree/bucket_tree_updates.cc', 'hash_tree/entry_timeline.cc', 'hash_tree/transition_queue.cc',
   'hash_tree/written_keys.cc', 'scheduler/tree_verifier.cc', 'session/transfer_pace.cc',
   'hash_tree/bucket_tree_saving.cc', 'hash_tree/saved_buckets.cc', 'hash_tree/tree_saver.cc', 'hash_tree/write_tracking_engine.cc',
-  'scheduled_scrub.cc',
+  'scheduled_scrub.cc', 'session/fetched_page.cc', 'session/range_load.cc', 'hash_tree/tracked_load.cc',
 )

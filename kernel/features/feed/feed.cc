@@ -76,6 +76,15 @@ void Feed::written(std::span<const Write> batch) {
     if (subscriptions_.has_notices() && !is_closed_) is_stirring_ = true;
 }
 
+bool Feed::needs_writes(TableId id, const TokenRange& tokens) {
+    tables::ServedTable* table = logs_.find(id) == nullptr ? nullptr : parts_.catalogue.find(id);
+    if (table == nullptr) return false;
+    const Ring& ring = *parts_.catalogue.ring();
+    for (std::size_t at = ring.partition_of(tokens.first); at <= ring.partition_of(tokens.last); ++at)
+        if (tables::is_owner(table->placement->writers(ring.claims[at].first), parts_.catalogue.self())) return true;
+    return false;
+}
+
 void Feed::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
     const Instant now = turn.now.steady;
     if (const auto* request = wire::get_if<LogRequest>(message)) return server_.hear(turn, from, *request);

@@ -29,6 +29,8 @@ public:
     void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) override;
     void abandon(port::Ticket ticket) { followers_.abandon(ticket); }
     void written(std::span<const Write> batch) override;
+    /// Only change logs need every write. A watch has been notified by the replica from which the entries are copied.
+    bool needs_writes(TableId table, const TokenRange& tokens) override;
     wire::MessageTypes messages() const override {
         return wire::types_of<LogRequest, LogResponse, WatchRequest, WatchResponse, WriteNotice>();
     }

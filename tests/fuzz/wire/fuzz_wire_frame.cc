@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "kit/hash.h"
+#include "wire/compressed_lines.h"
 #include "wire/frame.h"
 
 using namespace ashlar;
@@ -15,6 +16,18 @@ namespace {
 
 constexpr std::uint64_t cluster = 7;
 
+/// Entries that are decompressed take bounded memory, and survive another round trip.
+void judge_compressed(const CompressedLines& compressed) {
+    Bytes decoded, block, decoded_again;
+    std::vector<ScanLine> lines;
+    const bool is_valid = decompress_lines(compressed, decoded, lines);
+    if (decoded.size() > decoded_bytes_max) std::abort();
+    if (!is_valid) return;
+    const CompressedLines again = compress_lines(lines, block);
+    if (!again.block.empty() && (!decompress_lines(again, decoded_again, lines) || decoded_again != decoded))
+        std::abort();
+}
+
 void judge_message(View bytes) {
     Message message;
     if (!decode(bytes, message)) return;
@@ -23,6 +36,7 @@ void judge_message(View bytes) {
     const bool greets = std::holds_alternative<Greeting>(message);  // later fields may stand behind its own
     if (greets ? !bytes.starts_with(again) : again != bytes) std::abort();
     if (name_of(message) == nullptr) std::abort();
+    if (const auto* page = std::get_if<FetchResponse>(&message)) judge_compressed(page->compressed);
 }
 
 void judge_frame(View frame) {

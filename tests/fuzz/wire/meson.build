@@ -6,10 +6,11 @@ wire_folders = include_directories('../../../kernel/core', '../../../kernel', '.
 wire_modules = [member_sources, files(heartbeat_folder / 'heartbeat.cc', '../../../kernel/features/feed/position.cc')]
 foreach module : ['base/repeats', 'base/token_ranges', 'consensus/acceptor', 'consensus/recovery', 'ledger/agreed', 'ledger/agreed_move', 'ledger/codec',
                   'ledger/agreed_machines', 'ledger/compact_ring', 'ledger/departures',
-                  'ledger/fields', 'ledger/ledger', 'tables/hint_record', 'wire/codec', 'wire/frame', 'wire/heartbeat_list']
+                  'ledger/fields', 'ledger/ledger', 'tables/hint_record', 'wire/codec', 'wire/frame', 'wire/heartbeat_list',
+                  'wire/compressed_lines']
   wire_modules += files('../../../kernel/core' / module + '.cc')
 endforeach
-heard = static_library('fuzzed-wire', wire_modules, include_directories: wire_folders, dependencies: interfaces, cpp_args: fuzzed_args)
+heard = static_library('fuzzed-wire', wire_modules, include_directories: wire_folders, dependencies: [interfaces, lz4], cpp_args: fuzzed_args)
 # Nothing in the fuzz target refers to the messages of modules, so a library would not contribute them.
 module_messages = files('../../../kernel/features/feed/messages.cc', '../../../kernel/features/serial/messages.cc',
   '../../../server/inspect/messages.cc', '../../../server/quota/messages.cc', '../../../server/slow_log/messages.cc')

@@ -10,6 +10,7 @@
 #include "features/feed/position.h"
 #include "ledger/ledger.h"
 #include "tables/hint_record.h"
+#include "wire/compressed_lines.h"
 #include "wire/frame.h"
 
 using namespace ashlar;
@@ -64,6 +65,14 @@ ledger::State state(std::uint64_t epoch) {
     out.agreed.last_table = 1;
     out.agreed.origin = 99;
     return out;
+}
+
+void compressed_page() {
+    const Bytes value(200, 'x');
+    Bytes block;
+    FetchResponse page;
+    page.compressed = compress_lines({{1, "first", value}, {2, "second", value}}, block);
+    put("fuzz_wire_frame", "compressed-page", bytes_of(page));
 }
 
 void gossip() {
@@ -159,6 +168,7 @@ int main(int count, char** arguments) {
     }
     root = arguments[1];
     gossip();
+    compressed_page();
     agreed();
     hints();
     positions();

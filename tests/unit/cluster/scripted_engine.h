@@ -103,6 +103,8 @@ public:
         retirements.push_back(retirement);
         return inner_->retire(retirement);
     }
+    std::function<std::unique_ptr<BulkLoad>()> make_load;
+    std::unique_ptr<BulkLoad> load(TableId, TokenRange) noexcept override { return make_load ? make_load() : nullptr; }
     EngineStats stats() const noexcept override {
         EngineStats stats = inner_->stats();
         stats.synced = synced_;

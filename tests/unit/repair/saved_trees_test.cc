@@ -45,6 +45,19 @@ protected:
                 << "seed " << seed << ", token " << bucket.tokens.first;
         return trees->buckets.buckets().size();
     }
+    /// Returns a sealed load with one new key in the first leaf.
+    std::unique_ptr<BulkLoad> sealed_load() {
+        std::unique_ptr<BulkLoad> load = store_.trees->tracked.load(summed_table, whole_circle);
+        const Bytes entry = store_.held({0, summed_table, HashedStore::key_at(0)});
+        const Write write{{1, summed_table, "loaded"}, entry};
+        EXPECT_TRUE(load->add({&write, 1}) && load->seal());
+        return load;
+    }
+    /// Syncs and maintains the engine until the load can be committed.
+    std::unique_ptr<Work> commit_of(BulkLoad& load) {
+        for (;; store_.maintain())
+            if (std::unique_ptr<Work> commit = load.commit()) return commit;
+    }
     std::size_t buckets() const { return store_.trees->forest.buckets(); }
 
     HashedStore store_{StoreOptions{8, "lsm"}};
@@ -82,6 +95,64 @@ TEST_F(SavedTreesTest, OnlyTheFirstWriteToASavedLeafMarksItAsDirtyOnDisk) {
     const Sequence first = store_.engine->applied();
     store_.put(0, "second");
     EXPECT_EQ(first - before, 2 * (store_.engine->applied() - first));
+}
+
+TEST_F(SavedTreesTest, ALoadMakesItsLeavesStaleWhenItIsCommitted) {
+    const auto load = sealed_load();
+    const auto commit = commit_of(*load);
+    commit->run();
+    EXPECT_EQ(store_.expect_true(whole_circle), 0);
+    const std::uint64_t written = store_.trees->forest.tree(summed_table).written_bytes();
+    ASSERT_TRUE(commit->finish());
+    EXPECT_EQ(store_.expect_true(whole_circle), 1);
+    EXPECT_GT(store_.trees->forest.tree(summed_table).written_bytes(), written) << "a quota notices the load";
+    EXPECT_EQ(restored_after_crash(), 63u);
+    save();
+    EXPECT_EQ(restored_after_crash(), 64u);
+}
+
+TEST_F(SavedTreesTest, ALoadWaitsUntilTheDirtyMarkOfItsLeavesIsSynced) {
+    const auto load = sealed_load();
+    EXPECT_EQ(load->commit(), nullptr);
+    EXPECT_EQ(load->commit(), nullptr);
+    commit_of(*load)->run();
+    EXPECT_EQ(restored_after_crash(), 63u);
+}
+
+TEST_F(SavedTreesTest, ALoadAlsoWaitsForTheDirtyMarkOfAnEarlierWrite) {
+    store_.put(0, "not synced");
+    EXPECT_EQ(sealed_load()->commit(), nullptr);
+}
+
+TEST_F(SavedTreesTest, ALeafIsNotSavedWhileALoadIntoItIsBeingCommitted) {
+    const auto load = sealed_load();
+    const auto commit = commit_of(*load);
+    store_.put(0, "changed");
+    save();
+    commit->run();
+    EXPECT_EQ(restored_after_crash(), 63u);
+}
+
+TEST_F(SavedTreesTest, ALeafIsSavedAgainAfterALoadIsAbandoned) {
+    EXPECT_EQ(sealed_load()->commit(), nullptr);
+    store_.put(0, "changed");
+    save();
+    EXPECT_EQ(restored_after_crash(), 64u);
+}
+
+TEST_F(SavedTreesTest, NothingIsLoadedPastAnObserverThatNeedsTheWrites) {
+    struct Observer final : tables::WriteObserver {
+        void written(std::span<const Write>) override {}
+        bool needs_writes(TableId, const TokenRange&) override { return true; }
+    } observer;
+    store_.trees->tracked.observers().push_back(&observer);
+    const auto load = sealed_load();
+    observer.is_active = true;
+    EXPECT_EQ(store_.trees->tracked.load(summed_table, whole_circle), nullptr);
+    const auto commit = commit_of(*load);
+    commit->run();
+    EXPECT_FALSE(commit->finish());
+    EXPECT_EQ(store_.truth(whole_circle).keys, 256u);
 }
 
 TEST_F(SavedTreesTest, AnIdleNodeWritesNothing) {

@@ -1,5 +1,6 @@
 #include "repair/hash_tree/saved_buckets.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include "kit/invariant.h"
@@ -74,6 +75,17 @@ void SavedBuckets::invalidate(TableId table, const TokenRange& tokens) {
     if (erase({table, tokens, after_all_writes})) owed_.push_back({table, tokens});
 }
 
+void SavedBuckets::hold(TableId table, const TokenRange& tokens) {
+    invalidate(table, tokens);
+    held_.emplace_back(table, tokens);
+}
+
+void SavedBuckets::release(TableId table, const TokenRange& tokens) {
+    const auto at = std::ranges::find(held_, std::pair(table, tokens));
+    kit::invariant(at != held_.end(), "only a range of saved buckets that is held is released");
+    held_.erase(at);
+}
+
 void SavedBuckets::invalidate_file() {
     buckets_.clear();
     owed_.assign({DirtyMark{TableId{}, whole_circle}});
@@ -81,6 +93,8 @@ void SavedBuckets::invalidate_file() {
 
 /// Smaller saved buckets inside the new one need no dirty mark, because any later mark for the new one covers them too.
 bool SavedBuckets::make_way(const SavedBucket& bucket) {
+    for (const auto& [table, tokens] : held_)
+        if (table == bucket.table && overlap(tokens, bucket.tokens)) return false;
     const auto at = first_overlapping(bucket.table, bucket.tokens);
     if (!overlaps(at, bucket.table, bucket.tokens)) return buckets_.size() < buckets_most;
     const SavedBucket old = at->second;

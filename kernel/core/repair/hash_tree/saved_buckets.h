@@ -46,11 +46,15 @@ public:
     void invalidate(TableId table, const TokenRange& tokens);
     /// Invalidates every bucket in the file, including those that this object has not loaded.
     void invalidate_file();
+    /// Invalidates the buckets in a range whose data will change outside the order of writes, and saves none there
+    /// until release() is called with the same range.
+    void hold(TableId table, const TokenRange& tokens);
+    void release(TableId table, const TokenRange& tokens);
     /// Lets the engine purge a dirty mark that is no longer needed.
     void discard(const DirtyMark& mark) { obsolete_.push_back(mark); }
 
     /// Prepares to save a bucket, by invalidating any larger saved bucket that contains it. Returns false if the bucket
-    /// need not be saved, because the file already has the same content or is full.
+    /// need not be saved, because the file already has the same content or is full, or must not be saved.
     bool make_way(const SavedBucket& bucket);
     /// Adds a bucket in place of those that overlap it.
     void add(const SavedBucket& bucket);
@@ -65,6 +69,7 @@ private:
 
     Buckets buckets_;  ///< They are indexed by table and first token, and do not overlap.
     std::vector<DirtyMark> owed_, obsolete_;
+    std::vector<std::pair<TableId, TokenRange>> held_;
 };
 
 }  // namespace ashlar::repair

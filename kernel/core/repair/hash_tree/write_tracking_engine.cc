@@ -1,5 +1,6 @@
 #include "repair/hash_tree/write_tracking_engine.h"
 
+#include "repair/hash_tree/tracked_load.h"
 #include "tables/hint_record.h"
 
 namespace ashlar::repair {
@@ -35,6 +36,12 @@ Result<void> WriteTrackingEngine::retire(const Retirement& retirement) noexcept 
     else
         forest_.mark_range(retirement.table, retirement.tokens);
     return {};
+}
+
+std::unique_ptr<BulkLoad> WriteTrackingEngine::load(TableId table, TokenRange tokens) noexcept {
+    if (tables::needs_writes(observers_, table, tokens)) return nullptr;
+    std::unique_ptr<BulkLoad> load = engine_.load(table, tokens);
+    return load == nullptr ? nullptr : tracked_load(std::move(load), table, engine_, forest_, observers_);
 }
 
 Result<void> WriteTrackingEngine::give_up(const BadBlock& bad) noexcept {

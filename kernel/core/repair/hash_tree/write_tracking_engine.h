@@ -1,8 +1,8 @@
 // A wrapper through which the modules of a node use the storage engine. It reports every write and every dropped range
 // to the Merkle trees, and every write to the observers that modules have added.
 //
-// All writes pass through here, so none can be missed, and the engine itself knows nothing of the trees. A write costs
-// a copy of its key, and the first write to a saved bucket also a dirty mark. Event loop only.
+// All writes and bulk loads pass through here, so none can be missed, and the engine itself knows nothing of the trees.
+// A write costs a copy of its key, and the first write to a saved bucket also a dirty mark. Event loop only.
 #pragma once
 
 #include <map>
@@ -25,6 +25,8 @@ public:
     Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override;
     Result<void> retire(const Retirement& retirement) noexcept override;
     Result<void> give_up(const BadBlock& bad) noexcept override;
+    /// Returns nullptr if an observer needs to see the individual writes.
+    std::unique_ptr<BulkLoad> load(TableId table, TokenRange tokens) noexcept override;
 
 private:
     void notify(std::span<const Write> batch) const {

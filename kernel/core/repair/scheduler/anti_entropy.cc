@@ -47,7 +47,9 @@ std::vector<ComparedTable> compared_tables(const tables::Catalogue& catalogue) {
 
 AntiEntropy::AntiEntropy(const Dependencies& parts, std::uint64_t first_ref)
     : requests_(parts.members, first_ref),
-      tools_{parts, requests_, TransferPace(parts.pace)},
+      tools_{parts, requests_, TransferPace(parts.pace),
+             parts.meter.metric("ashlar_repair_loaded_bytes_total",
+                                "Bytes fetched from other replicas that were written directly to SSTables.")},
       permits_(parts.engine, parts.catalogue, parts.log, parts.limits.tombstone_grace),
       responder_(tools_, permits_, partitions_),
       verifier_(tools_, permits_, first_ref),
@@ -89,8 +91,10 @@ bool AntiEntropy::has_others(const Comparison& state, View datacentre) const {
 }
 
 /// The first replica that is up starts the comparisons. In case they keep failing, the second replica also starts one
-/// when none has succeeded for one convergence target, the third after twice that time, and so on.
+/// when none has succeeded for one convergence target, the third after twice that time, and so on. A node that is
+/// missing data starts all of its comparisons, because the others may spare it (RoundRequest::spares_filling).
 bool AntiEntropy::leads(const Comparison& state, Instant now) const {
+    if (tools_.missing.any()) return true;
     std::int64_t before = 0;
     for (const NodeId owner : state.owners) {
         if (owner == tools_.members.self().node) break;

@@ -53,6 +53,8 @@ public:
     /// Compares these tokens ahead of others, for example after a discarded block or dropped hints. Table {0} means all
     /// tables.
     void prioritise(const port::Turn& turn, TableId table, const TokenRange& tokens);
+    /// The simulator and the tests lower these limits, so that small ranges are loaded too.
+    LoadLimits& load_limits() { return tools_.loads; }
     /// Returns the convergence status as of the last pump().
     Convergence convergence() const;
     /// Explains why replicas were not verified in sync within the convergence target, or returns an empty string.

@@ -35,6 +35,7 @@ RoundRequest AntiEntropy::round_request(const port::Turn& turn, TableId table, s
     request.epoch = tools_.catalogue.term(request.partitions.front());
     request.keep = Keep{tools_.members.clocks().confirmed(turn.now), permits_.known(table, request.partitions.front())};
     request.dry_run = job != nullptr && job->dry_run;
+    request.spares_filling = job == nullptr;
     const Ring& ring = this->ring();
     for (const NodeId owner : state.owners) {
         const Member* member = ring.member(owner);
@@ -120,7 +121,7 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
     const auto fill_parts = [this, parts](const port::Turn& later, const Running& done, const RoundResult& outcome) {
         PartitionState* partition = partitions_.find(done.table, done.partitions.front());
         if (partition == nullptr || epoch_ != ring().epoch || !holds_still(done, partition->tokens)) return;
-        if (!outcome.answered) return put_off(later.now.steady, *partition, outcome);
+        if (!outcome.has_all) return put_off(later.now.steady, *partition, outcome);
         partition->not_before = later.now.steady + std::min(PartitionSchedule::priority_pause, interval());
         tools_.missing.filled(later, {{done.table, parts}}, done.times_marked);
     };
@@ -184,6 +185,7 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     end.tokens = state.tokens;
     end.proven = outcome.answered;
     if (!outcome.answered) {
+        if (outcome.has_all) tools_.missing.filled(turn, {{running.table, {state.tokens}}}, running.times_marked);
         send_to_owners(turn, state, end);
         return put_off(turn.now.steady, state, outcome);
     }
@@ -254,8 +256,11 @@ void AntiEntropy::prove(const port::Turn& turn, const AwaitedProofs::Proof& proo
 
 void AntiEntropy::put_off(Instant now, PartitionState& state, const RoundResult& outcome) {
     const std::set<NodeId>& silent = outcome.tally.silent;
-    const bool is_transient = std::ranges::any_of(silent, [this](NodeId node) { return !down_.contains(node); });
-    partitions_.failed(state, now, interval(), is_transient, outcome.lasting ? retry_pause : catch_up_pause);
+    const bool has_spared = outcome.has_all;
+    const bool is_transient =
+        has_spared || std::ranges::any_of(silent, [this](NodeId node) { return !down_.contains(node); });
+    partitions_.failed(state, now, interval(), is_transient,
+                       outcome.lasting || has_spared ? retry_pause : catch_up_pause);
     if (outcome.newer_permit.us != 0) state.not_before = now + std::min(PartitionSchedule::priority_pause, interval());
 }
 
@@ -286,10 +291,10 @@ void AntiEntropy::count(const RoundResult& outcome, std::size_t partitions) {
     ++so_far_.rounds;
     counters_.rounds.add();
     if (outcome.equal == partitions) ++so_far_.rounds_equal;
-    if (!outcome.answered) {
+    if (!outcome.answered) so_far_.problem = outcome.tally.problem;
+    if (!outcome.has_all) {
         ++so_far_.rounds_failed;
         counters_.failed.add();
-        so_far_.problem = outcome.tally.problem;
     }
     const RepairReport& tally = outcome.tally;
     so_far_.entries_given += tally.entries_given;

@@ -251,26 +251,37 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Fe
     ++under_way_;
     PageRequest request{ask.table,       Keep{ask.as_of, ask.forget_before},
                         ask.pieces,      PageEnd{ask.resume, ask.after_token, Bytes(ask.after_key)},
-                        ask.entries_max, ask.only};
+                        ask.entries_max, ask.only,
+                        ask.may_compress};
     auto work = std::make_unique<EntryScan>(tools_.engine.snapshot(), tools_.joiner, std::move(request));
     EntryScan* scan = work.get();
     tools_.works.start(turn, port::WorkQueue::background_read, std::move(work),
                        [this, from, ref = ask.ref, scan](const port::Turn& later, const Result<void>& outcome) {
                            --under_way_;
-                           wire::FetchResponse answer;
-                           answer.ref = ref;
-                           if (!outcome) answer.fault = wire::Fault::of(outcome.error());
-                           if (outcome) answer.lines = views_of(scan->lines);
-                           answer.more = scan->more;
-                           answer.through = scan->end.token;
-                           answer.through_key = scan->end.key;
-                           answer.too_large = scan->too_large;
-                           answer.load_milli = tools_.transfers.own_pressure();
-                           const std::size_t bytes = bytes_of(scan->lines);
-                           tools_.transfers.served(scan->lines.size(), bytes);
-                           const bool large = bytes > background_most;
-                           respond(later, from, large ? port::Channel::link : port::Channel::background, answer);
+                           if (!outcome) return refuse<wire::FetchResponse>(later, from, ref, outcome.error());
+                           send_page(later, from, ref, *scan);
                        });
+}
+
+void ExchangeResponder::send_page(const port::Turn& turn, NodeId to, wire::Ref ref, const EntryScan& scan) {
+    const std::size_t bytes = bytes_of(scan.lines);
+    const port::Channel channel = bytes > background_most ? port::Channel::link : port::Channel::background;
+    wire::FetchResponse answer;
+    answer.ref = ref;
+    // An older protocol has no field for compressed entries, and the page would arrive empty. This node may know less
+    // of the peer than the peer knows of it, so the request alone does not tell which protocol the response will use.
+    if (!scan.compressed.block.empty() && channel == port::Channel::background &&
+        tools_.members.peer(to, channel).protocol >= wire::protocol_of_early_writes)
+        answer.compressed = scan.compressed;
+    else
+        answer.lines = views_of(scan.lines);
+    answer.more = scan.more;
+    answer.through = scan.end.token;
+    answer.through_key = scan.end.key;
+    answer.too_large = scan.too_large;
+    answer.load_milli = tools_.transfers.own_pressure();
+    tools_.transfers.served(scan.lines.size(), bytes);
+    respond(turn, to, channel, answer);
 }
 
 void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::PushEntries& give) {

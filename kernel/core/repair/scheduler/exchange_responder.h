@@ -36,6 +36,7 @@ private:
     static Result<void> check_pieces(const std::vector<TokenRange>& pieces);
     void sum_slices(const port::Turn& turn, NodeId from, const wire::HashRequest& ask);
     void summed(const port::Turn& turn, NodeId from, const wire::HashRequest& ask, const HashReport& report);
+    void send_page(const port::Turn& turn, NodeId to, wire::Ref ref, const EntryScan& scan);
     void note_round(Instant now, NodeId from, const wire::HashRequest& ask);
     void note_waiting(TableId table, const std::vector<TokenRange>& pieces, const HashReport& report);
     void drop_unowned(TableId table, const std::vector<TokenRange>& pieces);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "repair/hash_tree/key_slices.h"
+#include "wire/compressed_lines.h"
 #include "wire/frame.h"
 
 namespace ashlar::repair {
@@ -24,6 +25,11 @@ std::size_t bytes_of(const std::vector<Line>& lines) {
     std::size_t bytes = 0;
     for (const Line& line : lines) bytes += sizeof(Token) + line.key.size() + line.entry.size();
     return bytes;
+}
+
+void EntryScan::run() noexcept {
+    outcome_ = walk();
+    if (outcome_ && request_.compresses) compressed = wire::compress_lines(views_of(lines), block_);
 }
 
 Result<void> EntryScan::walk() {
@@ -62,7 +68,9 @@ Result<bool> EntryScan::walk_piece(const TokenRange& piece, bool resume) {
             settled = joiner_.settle(request_.table, (*cursor)->entry(), request_.keep);
         if (!settled) return settled.error();
         if (seen_++ == seen_most || !take(at, std::move(*settled))) return false;
-        end = PageEnd{true, at.token, Bytes(at.key)};
+        end.given = true;
+        end.token = at.token;
+        end.key.assign(at.key);
     }
 }
 

@@ -42,6 +42,7 @@ struct PageRequest {
     PageEnd after;
     std::size_t entries_most = 0;
     wire::KeySlices only = {};
+    bool compresses = false;
 };
 
 class EntryScan final : public Work {
@@ -49,11 +50,12 @@ public:
     EntryScan(std::shared_ptr<const Snapshot> snapshot, const Joiner& joiner, PageRequest request)
         : snapshot_(std::move(snapshot)), joiner_(joiner), request_(std::move(request)) {}
 
-    void run() noexcept override { outcome_ = walk(); }
+    void run() noexcept override;
     Result<void> finish() noexcept override { return outcome_; }
 
     // After finish().
     std::vector<Line> lines;
+    wire::CompressedLines compressed;  ///< The same entries, if compression was requested and is worth it.
     bool more = false;
     PageEnd end;  ///< valid with `more`
     std::uint32_t too_large = 0;
@@ -67,6 +69,7 @@ private:
     std::shared_ptr<const Snapshot> snapshot_;
     const Joiner& joiner_;
     PageRequest request_;
+    Bytes block_;
     std::size_t bytes_ = 0;
     std::size_t seen_ = 0;
     Result<void> outcome_;

@@ -1,10 +1,11 @@
 #include "repair/session/fetch_entries.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
+#include "base/work_of.h"
 #include "kit/checksum.h"
+#include "kit/invariant.h"
 #include "kit/text.h"
 
 namespace ashlar::repair {
@@ -15,106 +16,188 @@ constexpr unsigned full_tries_most = 100;
 
 }  // namespace
 
-/// As many ranges as entries may be in flight: a range from a list of tokens usually holds one.
-std::vector<TokenRange> FetchEntries::next_pieces() const {
-    const std::size_t most = std::min(tools_.transfers.window(peer_), pieces_.size() - first_);
-    const auto from = pieces_.begin() + static_cast<std::ptrdiff_t>(first_);
-    return {from, from + static_cast<std::ptrdiff_t>(most)};
+void FetchEntries::go_on(const port::Turn& turn) {
+    load_.reset();
+    if (task_->stopped) return finish(turn, stopped());
+    if (turn.now.steady < next_page_at_)
+        return tools_.requests.later(turn, next_page_at_ - turn.now.steady,
+                                     [self = shared_from_this()](const port::Turn& later) { self->go_on(later); });
+    if (!fetched_ || is_complete()) return finish(turn, fetched_);
+    if (keys_to_load_ != 0) open_load();
+    ++steps_running_;
+    request_page(turn);
 }
 
-void FetchEntries::go_on(const port::Turn& turn) {
-    if (task_->stopped) return end(turn, stopped());
-    if (first_ == pieces_.size()) return end(turn, {});
+void FetchEntries::open_load() {
+    kit::invariant(pieces_.size() == 1 && seen_ == nullptr, "a bulk load receives a single whole range");
+    TokenRange rest = pieces_.front();
+    if (position_.after.given) rest.first = position_.after.token;
+    load_began_ = position_;
+    if (std::unique_ptr<BulkLoad> load = tools_.engine.load(task_->table, rest))
+        load_ = std::make_shared<RangeLoad>(tools_, task_, std::move(load));
+}
+
+void FetchEntries::give_up_loading() {
+    load_.reset();
+    keys_to_load_ = 0;
+}
+
+void FetchEntries::request_page(const port::Turn& turn) {
+    if (task_->stopped || has_load_failed_) return step_ended(turn);
+    if (turn.now.steady < next_page_at_)
+        return tools_.requests.later(turn, next_page_at_ - turn.now.steady,
+                                     [self = shared_from_this()](const auto& later) { self->request_page(later); });
+    const std::size_t window = tools_.transfers.window(peer_);
     wire::FetchRequest ask;
     ask.epoch = task_->epoch;
     ask.table = task_->table;
     ask.as_of = task_->keep.now;
     ask.forget_before = task_->keep.forget_before;
-    ask.pieces = next_pieces();
-    ask.resume = after_.given;
-    ask.after_token = after_.token;
-    ask.after_key = after_.key;
-    ask.entries_max = static_cast<std::uint32_t>(tools_.transfers.window(peer_));
+    // Ask for as many ranges as entries may be in flight, because a range from a list of tokens usually holds one.
+    const std::span rest = std::span(pieces_).subspan(position_.piece);
+    ask.pieces.assign(rest.begin(), rest.begin() + static_cast<std::ptrdiff_t>(std::min(window, rest.size())));
+    ask.resume = position_.after.given;
+    ask.after_token = position_.after.token;
+    ask.after_key = position_.after.key;
+    ask.entries_max = static_cast<std::uint32_t>(window);
     ask.only = only_;
-    const TokenRange asked{ask.pieces.front().first, ask.pieces.back().last};
-    auto then = [self = shared_from_this(), asked](const port::Turn& later, const wire::Message* message) {
-        const auto* answer = std::get_if<wire::FetchResponse>(message);
-        if (answer == nullptr) return self->end(later, fail(Code::timed_out, "a replica did not respond"));
-        self->heard(later, *answer, asked);
+    ask.may_compress = true;
+    auto then = [self = shared_from_this(), asked = ask.pieces](const port::Turn& later, const wire::Message* message) {
+        self->fetched_ = self->heard(message, asked);
+        self->step_ended(later);
     };
     tools_.requests.ask(turn, peer_, port::Channel::background, ask, std::move(then));
 }
 
-Result<void> FetchEntries::check(const port::Turn& turn, const wire::FetchResponse& answer) const {
-    for (const wire::ScanLine& line : answer.lines) {
-        const auto first = pieces_.begin() + static_cast<std::ptrdiff_t>(first_);
-        const auto after = std::ranges::upper_bound(first, pieces_.end(), line.token, {}, &TokenRange::first);
-        if (after == first || !std::prev(after)->holds(line.token))
-            return fail(Code::corrupt, kit::text("a replica sent token ", line.token, ", which was not requested"));
-        if (auto fit = tools_.entries.check(turn, task_->table, line.entry); !fit) return fit;
+Result<void> FetchEntries::heard(const wire::Message* message, std::vector<TokenRange> asked) {
+    const auto response = response_in<wire::FetchResponse>(message);
+    if (!response) return response.error();
+    const wire::FetchResponse& answer = **response;
+    PageEnd& after = position_.after;
+    if (answer.more) {
+        const bool advances =
+            answer.through >= asked.front().first && answer.through <= asked.back().last &&
+            (!after.given || std::pair(after.token, View(after.key)) < std::pair(answer.through, answer.through_key));
+        if (!advances) return fail(Code::corrupt, "a replica sent a page that does not advance the scan");
+        after = PageEnd{true, answer.through, Bytes(answer.through_key)};
+        while (pieces_[position_.piece].last < answer.through) ++position_.piece;
+    } else {
+        position_ = {position_.piece + asked.size(), {}};
     }
+    task_->tally.entries_too_large += answer.too_large;
+    peer_pressure_milli_ = answer.load_milli;
+    page_ = std::make_shared<FetchedPage>(answer, task_->table, std::move(asked));
     return {};
 }
 
-/// Skips the ranges that end before this token.
-void FetchEntries::pass_over(Token token) {
-    while (first_ < pieces_.size() && pieces_[first_].last < token) ++first_;
-}
-
-void FetchEntries::heard(const port::Turn& turn, const wire::FetchResponse& answer, const TokenRange& asked) {
-    if (task_->stopped) return end(turn, stopped());
-    if (!answer.fault.none()) return end(turn, answer.fault.error());
-    if (auto fit = check(turn, answer); !fit) return end(turn, fit);
-    const bool forward =
-        answer.through >= asked.first && answer.through <= asked.last &&
-        (!after_.given || std::pair(after_.token, View(after_.key)) < std::pair(answer.through, answer.through_key));
-    if (answer.more && !forward)
-        return end(turn, fail(Code::corrupt, "a replica sent a page that does not advance the scan"));
-    std::vector<Line> lines;
-    for (const wire::ScanLine& line : answer.lines)
-        lines.push_back(Line{line.token, Bytes(line.key), Bytes(line.entry)});
-    if (answer.more) {
-        after_ = PageEnd{true, answer.through, Bytes(answer.through_key)};
-        pass_over(answer.through);
-    } else {
-        after_ = {};
-        while (first_ < pieces_.size() && pieces_[first_].last <= asked.last) ++first_;
+void FetchEntries::step_ended(const port::Turn& turn) {
+    if (--steps_running_ != 0) return;
+    if (task_->stopped) return finish(turn, stopped());
+    if (std::exchange(has_load_failed_, false)) {
+        // The load may have been cancelled because its entries are outdated, so none of them is used.
+        give_up_loading();
+        page_.reset();
+        position_ = load_began_;
+        return go_on(turn);
     }
-    task_->tally.entries_too_large += answer.too_large;
-    tools_.transfers.answered(turn.now.steady, peer_, lines.size(), answer.load_milli);
-    const Duration pause = tools_.transfers.pause_after_page(turn.now.steady, peer_, lines.size(), bytes_of(lines));
-    join_in(turn, std::move(lines), pause, 0);
+    if (page_ != nullptr) return open_page(turn);
+    if (load_ == nullptr || load_->added().entries == 0) return go_on(turn);
+    // Commit even if the peer has failed, so that the next round need not fetch these entries again.
+    load_->commit(turn, [self = shared_from_this()](const port::Turn& later, const Result<void>& outcome) {
+        self->committed(later, outcome);
+    });
 }
 
-void FetchEntries::join_in(const port::Turn& turn, std::vector<Line> lines, Duration pause, unsigned tries) {
-    if (task_->stopped) return end(turn, stopped());
-    if (!lines.empty()) {
-        std::vector<Write> writes;
-        for (const Line& line : lines)
-            writes.push_back(Write{EntryKey{line.token, task_->table, line.key}, line.entry});
-        const auto applied = tools_.engine.apply(writes);
-        if (!applied) {
-            if (applied.error().code != Code::overloaded || tries == full_tries_most) return end(turn, applied.error());
-            return tools_.requests.later(
-                turn, full_pause,
-                [self = shared_from_this(), kept = std::move(lines), pause, tries](const port::Turn& later) mutable {
-                    self->join_in(later, std::move(kept), pause, tries + 1);
-                });
+void FetchEntries::open_page(const port::Turn& turn) {
+    const std::shared_ptr<FetchedPage> page = std::move(page_);
+    const tables::ServedTable* table = tools_.catalogue.find(task_->table);
+    if (table == nullptr)
+        return finish(turn,
+                      fail(Code::not_found, kit::text("there is no table ", task_->table.value, " in this epoch")));
+    const auto open = [page, resolver = table->resolver, now = turn.now.wall, skew = tools_.limits.clock_skew] {
+        return page->open(resolver, now, skew);
+    };
+    // Applying a page takes much longer than opening it, so a worker thread would gain nothing.
+    if (load_ == nullptr) return page_opened(turn, page, open());
+    tools_.works.start(turn, port::WorkQueue::background_read, base::work_of(open),
+                       [self = shared_from_this(), page](const port::Turn& later, const Result<void>& outcome) {
+                           self->page_opened(later, page, outcome);
+                       });
+}
+
+void FetchEntries::page_opened(const port::Turn& turn, const std::shared_ptr<FetchedPage>& page,
+                               const Result<void>& outcome) {
+    if (!outcome) return finish(turn, outcome);
+    for (const View entry : page->latest_entries())
+        if (auto observed = tools_.entries.check(turn, task_->table, entry); !observed) return finish(turn, observed);
+    const Instant now = turn.now.steady;
+    const std::size_t entries = page->writes().size();
+    tools_.transfers.answered(now, peer_, entries, peer_pressure_milli_);
+    next_page_at_ = now + tools_.transfers.pause_after_page(now, peer_, entries, page->bytes(), page->bytes_on_wire());
+    if (load_ == nullptr) return apply(turn, page, 0);
+    if (!is_large_ && entries != 0) {
+        is_large_ = page->bytes() / entries * keys_to_load_ >= tools_.loads.bytes_least;
+        if (!is_large_) {
+            give_up_loading();
+            return apply(turn, page, 0);
         }
-        task_->last_fetched = *applied;
-        note(lines);
     }
-    if (pause.us == 0) return go_on(turn);
-    tools_.requests.later(turn, pause, [self = shared_from_this()](const port::Turn& later) { self->go_on(later); });
+    const bool fetches_more = !is_complete() && !load_->is_full();
+    steps_running_ = 1u + (entries != 0 ? 1 : 0) + (fetches_more ? 1 : 0);
+    if (entries != 0)
+        load_->add(turn, page, [self = shared_from_this()](const port::Turn& later, const Result<void>& added) {
+            self->has_load_failed_ = !added;
+            self->step_ended(later);
+        });
+    if (fetches_more) request_page(turn);
+    step_ended(turn);
 }
 
-void FetchEntries::note(const std::vector<Line>& lines) {
-    task_->tally.entries_fetched += lines.size();
-    task_->tally.bytes_fetched += bytes_of(lines);
-    for (const Line& line : lines) {
-        task_->learn(line.token);
-        if (seen_ != nullptr) seen_->insert_or_assign(std::pair(line.token, line.key), kit::checksum(line.entry));
+void FetchEntries::apply(const port::Turn& turn, const std::shared_ptr<FetchedPage>& page, unsigned tries) {
+    if (task_->stopped || page->writes().empty()) return go_on(turn);
+    const auto applied = tools_.engine.apply(page->writes());
+    if (!applied) {
+        if (applied.error().code != Code::overloaded || tries == full_tries_most) return finish(turn, applied.error());
+        return tools_.requests.later(turn, full_pause, [self = shared_from_this(), page, tries](const auto& later) {
+            self->apply(later, page, tries + 1);
+        });
     }
+    task_->last_fetched = *applied;
+    task_->tally.entries_fetched += page->writes().size();
+    task_->tally.bytes_fetched += page->bytes();
+    for (const auto& [key, entry] : page->writes()) {
+        task_->learn({key.token, key.token});
+        if (seen_ != nullptr) seen_->insert_or_assign(std::pair(key.token, Bytes(key.key)), kit::checksum(entry));
+    }
+    go_on(turn);
+}
+
+void FetchEntries::committed(const port::Turn& turn, const Result<void>& outcome) {
+    if (!outcome) {
+        has_load_failed_ = true;
+        ++steps_running_;
+        return step_ended(turn);
+    }
+    const RangeLoad::Added added = std::exchange(load_, nullptr)->added();
+    task_->tally.entries_fetched += added.entries;
+    task_->tally.bytes_fetched += added.bytes;
+    task_->learn(added.tokens);
+    tools_.loaded_bytes.add(static_cast<std::int64_t>(added.bytes));
+    if (task_->stopped) return finish(turn, stopped());
+    // Hash whole buckets, because the tree does not remember the hash of a part.
+    const BucketTree& tree = tools_.forest.tree(task_->table);
+    const TokenRange buckets{
+        std::max(tree.bucket_of(added.tokens.first, task_->keep).tokens.first, pieces_.front().first),
+        std::min(tree.bucket_of(added.tokens.last, task_->keep).tokens.last, pieces_.front().last)};
+    tools_.sums.ask(turn, HashRequest{task_->table, task_->keep, false, {buckets}},
+                    [self = shared_from_this()](const port::Turn& later, const Result<HashReport>& hashed) {
+                        hashed ? self->go_on(later) : self->finish(later, hashed.error());
+                    });
+}
+
+void FetchEntries::finish(const port::Turn& turn, const Result<void>& outcome) {
+    load_.reset();
+    end(turn, outcome);
 }
 
 }  // namespace ashlar::repair

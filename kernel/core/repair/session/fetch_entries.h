@@ -1,12 +1,18 @@
 // Fetches all entries of some ranges from a peer, page by page, and merges them into the engine.
 //
-// Every entry is checked, and must lie in a requested range. If the engine has no room at the moment, the page is tried
-// again. The entries are durable only after the next sync. Event loop only.
+// Every entry is checked, and must lie in a requested range. Normally each page is applied like a batch of writes, and
+// is durable only after the next sync. If the engine has no room at the moment, the page is tried again.
+//
+// A large range that this node is missing goes into bulk loads instead (range_load.h), and the next page is fetched
+// while one is being loaded. Entries count as fetched only once their load is committed. They are then hashed at once,
+// which checks the new file while it is still cached. If a load fails or is cancelled, its entries and all later ones
+// are fetched again and applied. Event loop only.
 #pragma once
 
+#include <optional>
+
 #include "kit/bytes.h"
-#include "repair/session/entry_scan.h"
-#include "repair/session/round_state.h"
+#include "repair/session/range_load.h"
 
 namespace ashlar::repair {
 
@@ -20,21 +26,43 @@ public:
                  wire::KeySlices only = {})
         : PeerStep(parent, std::move(done)), pieces_(std::move(pieces)), seen_(seen), only_(std::move(only)) {}
 
+    /// Allows bulk loads for a single range in which the peer has this many keys. Call it before go_on().
+    void allow_loads(std::uint64_t keys) { keys_to_load_ = keys; }
     void go_on(const port::Turn& turn);
 
 private:
-    std::vector<TokenRange> next_pieces() const;
-    void heard(const port::Turn& turn, const wire::FetchResponse& answer, const TokenRange& asked);
-    Result<void> check(const port::Turn& turn, const wire::FetchResponse& answer) const;
-    void pass_over(Token token);
-    void join_in(const port::Turn& turn, std::vector<Line> lines, Duration pause, unsigned tries);
-    void note(const std::vector<Line>& lines);
+    struct Position {
+        std::size_t piece = 0;  ///< The index of the first range that is not complete.
+        PageEnd after;
+    };
+    bool is_complete() const { return position_.piece == pieces_.size(); }
+    void open_load();
+    void give_up_loading();
+    void request_page(const port::Turn& turn);
+    Result<void> heard(const wire::Message* message, std::vector<TokenRange> asked);
+    /// Continues once the request for a page and the loading of the previous page have both ended.
+    void step_ended(const port::Turn& turn);
+    void open_page(const port::Turn& turn);
+    void page_opened(const port::Turn& turn, const std::shared_ptr<FetchedPage>& page, const Result<void>& outcome);
+    void apply(const port::Turn& turn, const std::shared_ptr<FetchedPage>& page, unsigned tries);
+    void committed(const port::Turn& turn, const Result<void>& outcome);
+    void finish(const port::Turn& turn, const Result<void>& outcome);
 
     std::vector<TokenRange> pieces_;  ///< All requested ranges.
-    std::size_t first_ = 0;           ///< The index of the first range that is not complete.
-    PageEnd after_;
     Seen* seen_;
-    wire::KeySlices only_;  ///< Restricts the transfer to these hash slices of the keys (key_slices.h).
+    wire::KeySlices only_;               ///< Restricts the transfer to these hash slices of the keys (key_slices.h).
+    Position position_;                  ///< Where the next page begins.
+    Instant next_page_at_{0};            ///< The next page must not be requested earlier.
+    std::shared_ptr<FetchedPage> page_;  ///< A page that has arrived, and is yet to be opened.
+    std::uint32_t peer_pressure_milli_ = 0;
+    Result<void> fetched_;  ///< The first failure of the peer or of its pages.
+    unsigned steps_running_ = 0;
+
+    std::uint64_t keys_to_load_ = 0;  ///< This is 0 if pages are applied.
+    bool is_large_ = false;           ///< The first page has shown that the range is worth loading.
+    std::shared_ptr<RangeLoad> load_;
+    Position load_began_;
+    bool has_load_failed_ = false;
 };
 
 }  // namespace ashlar::repair

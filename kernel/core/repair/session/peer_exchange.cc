@@ -13,6 +13,25 @@ namespace {
 constexpr std::uint64_t few_keys = 2000;
 /// A range is split into at most this many ranges at a time.
 constexpr std::size_t cut_most = 64;
+/// The hashes of a bucket are compared again up to this many times before it is scanned.
+constexpr unsigned rechecks_most = 3;
+
+std::vector<TokenRange> tokens_of(std::span<const DifferingPiece> pieces) {
+    std::vector<TokenRange> out;
+    for (const DifferingPiece& piece : pieces) out.push_back(piece.tokens);
+    return out;
+}
+
+/// Returns the first run of adjacent ranges in which the peer has at least this many keys, or an empty one.
+std::span<const DifferingPiece> first_run_with(std::span<const DifferingPiece> pieces, std::uint64_t keys_least) {
+    for (std::size_t first = 0, end = 0; first < pieces.size(); first = end) {
+        std::uint64_t keys = pieces[end++].theirs;
+        while (end < pieces.size() && pieces[end - 1].tokens.last + 1 == pieces[end].tokens.first)
+            keys += pieces[end++].theirs;
+        if (keys >= keys_least) return pieces.subspan(first, end - first);
+    }
+    return {};
+}
 
 }  // namespace
 
@@ -72,33 +91,86 @@ void PeerExchange::next(const port::Turn& turn) {
     while (!task_->stopped && !left_.empty()) {
         const DifferingPiece piece = left_.back();
         left_.pop_back();
-        if (piece.mine != 0 && piece.theirs != 0) {
-            std::vector<TokenRange> cut;
-            if (std::max(piece.mine, piece.theirs) > few_keys)
-                cut = tools_.forest.tree(task_->table).cut(piece.tokens, cut_most);
-            return cut.size() > 1 ? compare(turn, std::move(cut)) : compare_tokens(turn, piece);
-        }
-        task_->differ(peer_, std::max(piece.mine, piece.theirs));
-        if (task_->dry_run) continue;
-        std::vector<TokenRange> pieces = with_alike(piece);
-        if (piece.mine != 0) return give(turn, std::move(pieces), nullptr);
-        return fetch(turn, std::move(pieces), nullptr, then_next());
+        const Remedy remedy = remedy_for(piece);
+        if (remedy == Remedy::descend) return descend(turn, piece);
+        std::vector<DifferingPiece> pieces = with_alike(piece, remedy);
+        if (remedy == Remedy::recheck) return compare(turn, tokens_of(pieces), piece.rechecks + 1);
+        if (remedy == Remedy::spare || remedy == Remedy::collect) task_->spared = peer_;
+        if (remedy == Remedy::spare) continue;
+        if (remedy == Remedy::collect) return fetch(turn, tokens_of(pieces), nullptr, then_next());
+        if (remedy == Remedy::fetch && !task_->dry_run) return stream(turn, std::move(pieces));
+        for (const DifferingPiece& one : pieces) task_->differ(peer_, std::max(one.mine, one.theirs));
+        if (!task_->dry_run) return give(turn, tokens_of(pieces), nullptr);
     }
     end(turn, task_->stopped ? stopped() : Result<void>());
 }
 
-/// `piece` is empty on one of the two nodes. Returns it with all other such ranges, to transfer them in one stream.
-std::vector<TokenRange> PeerExchange::with_alike(const DifferingPiece& piece) {
-    std::vector<TokenRange> out{piece.tokens};
+PeerExchange::Remedy PeerExchange::remedy_for(const DifferingPiece& piece) const {
+    if (piece.mine == 0) return Remedy::fetch;
+    const bool is_missing = !tools_.missing.complete(task_->table, piece.tokens);
+    if (is_missing && 2 * piece.mine < piece.theirs && !task_->dry_run && !base::holds_any(streamed_, piece.tokens))
+        return Remedy::fetch;
+    if (2 * piece.theirs < piece.mine && may_spare_peer()) {
+        if (!is_missing || piece.theirs == 0) return Remedy::spare;
+        if (piece.theirs <= few_keys) return Remedy::collect;
+    }
+    if (piece.theirs == 0) return Remedy::give;
+    // A very small bucket is scanned in less time than a round trip takes.
+    const std::uint64_t keys = std::max(piece.mine, piece.theirs);
+    const bool is_bucket = keys > tools_.limits.keys_per_bucket / 8 && keys <= tools_.forest.full();
+    return is_bucket && piece.rechecks < rechecks_most ? Remedy::recheck : Remedy::descend;
+}
+
+/// Returns `piece` and all other ranges that need the same remedy, in order, so that one request can cover them.
+std::vector<DifferingPiece> PeerExchange::with_alike(const DifferingPiece& piece, Remedy remedy) {
+    std::vector<DifferingPiece> out{piece};
     std::erase_if(left_, [&](const DifferingPiece& other) {
-        const bool alike = (other.mine == 0) == (piece.mine == 0) && (other.theirs == 0) == (piece.theirs == 0);
-        if (!alike) return false;
-        task_->differ(peer_, std::max(other.mine, other.theirs));
-        out.push_back(other.tokens);
+        if (remedy_for(other) != remedy || (remedy == Remedy::recheck && other.rechecks != piece.rechecks))
+            return false;
+        out.push_back(other);
         return true;
     });
-    std::ranges::sort(out, {}, &TokenRange::first);
+    std::ranges::sort(out, {}, [](const DifferingPiece& one) { return one.tokens.first; });
     return out;
+}
+
+void PeerExchange::descend(const port::Turn& turn, const DifferingPiece& piece) {
+    std::vector<TokenRange> cut;
+    if (std::max(piece.mine, piece.theirs) > few_keys)
+        cut = tools_.forest.tree(task_->table).cut(piece.tokens, cut_most);
+    cut.size() > 1 ? compare(turn, std::move(cut)) : compare_tokens(turn, piece);
+}
+
+/// Fetches whole ranges. A run of them that may be large enough for bulk loads is fetched by itself.
+void PeerExchange::stream(const port::Turn& turn, std::vector<DifferingPiece> pieces) {
+    const std::uint64_t keys_least = std::max<std::uint64_t>(tools_.loads.bytes_least / tools_.limits.entry_bytes, 1);
+    std::span<const DifferingPiece> chosen = first_run_with(pieces, keys_least);
+    std::vector<TokenRange> ranges;
+    if (!chosen.empty()) ranges = {{chosen.front().tokens.first, chosen.back().tokens.last}};
+    const bool may_load = !chosen.empty() && !tools_.missing.complete(task_->table, ranges.front());
+    if (may_load) {
+        left_.insert(left_.end(), pieces.data(), pieces.data() + (chosen.data() - pieces.data()));
+        left_.insert(left_.end(), chosen.data() + chosen.size(), std::as_const(pieces).data() + pieces.size());
+    } else {
+        chosen = pieces;
+        ranges = tokens_of(pieces);
+    }
+    std::uint64_t keys = 0;
+    std::vector<TokenRange> shared;  // The peer may lack some of the entries that this node had in these.
+    for (const DifferingPiece& piece : chosen) {
+        keys += piece.theirs;
+        task_->differ(peer_, piece.theirs - piece.mine);
+        if (piece.mine == 0) continue;
+        shared.push_back(piece.tokens);
+        base::add(streamed_, piece.tokens);
+    }
+    auto then = [self = shared_from_this(), shared](const port::Turn& later, const Result<void>& outcome) {
+        if (!outcome) return self->end(later, outcome);
+        shared.empty() ? self->next(later) : self->compare(later, shared);
+    };
+    const auto fetching = std::make_shared<FetchEntries>(*this, std::move(ranges), nullptr, std::move(then));
+    if (may_load) fetching->allow_loads(keys);
+    fetching->go_on(turn);
 }
 
 void PeerExchange::sum_up(const port::Turn& turn, HashRequest request, OnHashes on_hashes) {
@@ -119,14 +191,15 @@ void PeerExchange::sum_up(const port::Turn& turn, HashRequest request, OnHashes 
                     });
 }
 
-void PeerExchange::compare(const port::Turn& turn, std::vector<TokenRange> pieces) {
+void PeerExchange::compare(const port::Turn& turn, std::vector<TokenRange> pieces, unsigned rechecks) {
     HashRequest request{task_->table, task_->keep, false, pieces};
     sum_up(turn, std::move(request),
-           [this, pieces = std::move(pieces)](const port::Turn& later, const HashReport& mine,
-                                              const wire::HashResponse& theirs) {
+           [this, pieces = std::move(pieces), rechecks](const port::Turn& later, const HashReport& mine,
+                                                        const wire::HashResponse& theirs) {
                auto found = differing(pieces, mine, theirs);
                if (!found) return end(later, found.error());
                task_->tally.ranges_compared += pieces.size();
+               for (DifferingPiece& piece : *found) piece.rechecks = rechecks;
                left_.insert(left_.end(), found->begin(), found->end());
                next(later);
            });
@@ -153,7 +226,7 @@ void PeerExchange::compare_token_hashes(const port::Turn& turn, const DifferingP
     if (through < piece.tokens.first)
         return end(turn, fail(Code::corrupt, "a replica's hashes end before the requested range"));
     if (through < piece.tokens.last)
-        left_.push_back(DifferingPiece{{through + 1, piece.tokens.last}, piece.mine, piece.theirs});
+        left_.push_back(DifferingPiece{{through + 1, piece.tokens.last}, piece.mine, piece.theirs, rechecks_most});
     Difference found = difference(mine.tokens, theirs.tokens, through);
     std::erase_if(found.both, [&](Token token) {
         const Content& held = std::ranges::lower_bound(mine.tokens, token, {}, &TokenContent::token)->content;

@@ -2,9 +2,15 @@
 //
 // Ranges that differ are split along this node's Merkle tree until each holds few keys. They are then compared token by
 // token, and a token with many keys by subsets (key_exchange.h). If one side holds nothing in a range, the other sends
-// all of it. The exchange ends at the first failure, and keeps the entries transferred until then. Event loop only.
+// all of it. This node also fetches all of a range that it is missing if it has less than half of the keys there, and
+// then compares that range again.
+//
+// Two nodes never hash a range at the same moment, so writes in flight make ranges differ that need no repair. Before a
+// bucket is scanned, its hashes are therefore compared again, which costs no read. The exchange ends at the first
+// failure, and keeps the entries transferred until then. Event loop only.
 #pragma once
 
+#include "base/token_ranges.h"
 #include "repair/hash_tree/difference.h"
 #include "repair/session/send_entries.h"
 
@@ -15,6 +21,7 @@ struct DifferingPiece {
     TokenRange tokens;
     std::uint64_t mine = 0;  ///< The number of keys on this node.
     std::uint64_t theirs = 0;
+    unsigned rechecks = 0;  ///< How often the hashes of this same range have been compared again.
 };
 
 /// The ranges whose hashes differ. Fails if the peer has not returned one hash for each range.
@@ -40,8 +47,20 @@ private:
     void next(const port::Turn& turn);
     /// Returns a callback that continues the exchange after a step, or ends it if the step has failed.
     Done then_next();
-    std::vector<TokenRange> with_alike(const DifferingPiece& piece);
-    void compare(const port::Turn& turn, std::vector<TokenRange> pieces);
+    /// What is done next about a range that differs.
+    enum class Remedy : std::uint8_t {
+        fetch,    ///< This node fetches all of it.
+        give,     ///< This node sends all of it.
+        spare,    ///< The peer is left to fetch it.
+        collect,  ///< The peer is left to fetch it, but this node needs the few entries that the peer has.
+        recheck,  ///< Its hashes are compared again.
+        descend,  ///< Its parts or its tokens are compared.
+    };
+    Remedy remedy_for(const DifferingPiece& piece) const;
+    std::vector<DifferingPiece> with_alike(const DifferingPiece& piece, Remedy remedy);
+    void descend(const port::Turn& turn, const DifferingPiece& piece);
+    void stream(const port::Turn& turn, std::vector<DifferingPiece> pieces);
+    void compare(const port::Turn& turn, std::vector<TokenRange> pieces, unsigned rechecks = 0);
     void compare_tokens(const port::Turn& turn, const DifferingPiece& piece);
     void compare_token_hashes(const port::Turn& turn, const DifferingPiece& piece, const HashReport& mine,
                               const wire::HashResponse& theirs);
@@ -53,6 +72,7 @@ private:
 
     std::vector<DifferingPiece> left_;  ///< The differing ranges that remain. The last is compared first.
     std::vector<Token> large_;          ///< Tokens that differ, and are still to be compared key by key.
+    base::TokenRanges streamed_;        ///< The ranges that were fetched whole although they were not empty here.
     Seen seen_;                         ///< The entries that the peer has sent in the current exchange of tokens.
 };
 

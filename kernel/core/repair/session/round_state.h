@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "port/works.h"
 #include "repair/hash_tree/range_hashes.h"
 #include "repair/repair_request.h"
+#include "repair/session/load_limits.h"
 #include "repair/session/pending_requests.h"
 #include "repair/session/transfer_pace.h"
 #include "tables/entry_check.h"
@@ -52,6 +54,8 @@ struct Dependencies {
 struct RoundTools : Dependencies {
     PendingRequests& requests;
     TransferPace transfers;
+    Meter::Counter& loaded_bytes;  ///< Counts the fetched bytes that went into bulk loads.
+    LoadLimits loads{};
     WallTime reported_wall{0};  ///< The latest clock reading that this node has reported for tombstone purging.
 
     /// The node's name, for log lines and errors.
@@ -66,6 +70,9 @@ struct Task {
     Epoch epoch;
     Keep keep{};
     bool dry_run = false;
+    bool spares_filling = false;   ///< RoundRequest::spares_filling.
+    std::optional<NodeId> spared;  ///< A replica that was left to fetch a range by itself, and so still differs.
+    std::optional<TokenRange> committing;  ///< The tokens of a bulk load whose commit is running.
     std::vector<TokenRange> pieces;  ///< The ranges into which the round's tokens were split for the first comparison.
     /// For each range in `pieces`, the value of `visit` when entries in it were last fetched, or 0.
     std::vector<std::uint32_t> learned;
@@ -79,9 +86,10 @@ struct Task {
         tally.keys_differing += keys;
         if (keys != 0) tally.differing[peer] += keys;
     }
-    void learn(Token token) {
-        const auto after = std::ranges::upper_bound(pieces, token, {}, &TokenRange::first);
-        if (after != pieces.begin()) learned[static_cast<std::size_t>(after - pieces.begin()) - 1] = visit;
+    void learn(const TokenRange& tokens) {
+        auto piece = std::ranges::lower_bound(pieces, tokens.first, {}, &TokenRange::last);
+        for (; piece != pieces.end() && piece->first <= tokens.last; ++piece)
+            learned[static_cast<std::size_t>(piece - pieces.begin())] = visit;
     }
 };
 
@@ -111,6 +119,12 @@ protected:
         : PeerStep(parent.tools_, parent.task_, parent.peer_, std::move(done)) {}
 
     void end(const port::Turn& turn, const Result<void>& outcome) { std::exchange(done_, nullptr)(turn, outcome); }
+    /// Whether the peer gossips that it is being rebuilt or is receiving partitions, and the round may leave that to
+    /// it.
+    bool may_spare_peer() const {
+        const wire::RosterEntry* entry = tools_.members.entry(peer_);
+        return task_->spares_filling && entry != nullptr && (entry->filling_milli != 0 || entry->refilling_milli != 0);
+    }
 
     RoundTools& tools_;
     std::shared_ptr<Task> task_;

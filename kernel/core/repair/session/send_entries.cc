@@ -9,6 +9,10 @@ namespace ashlar::repair {
 void SendEntries::go_on(const port::Turn& turn) {
     if (task_->stopped) return end(turn, stopped());
     if (last_page_ || pieces_.empty()) return end(turn, {});
+    if (seen_ == nullptr && may_spare_peer()) {
+        task_->spared = peer_;
+        return end(turn, {});
+    }
     auto work = std::make_unique<EntryScan>(
         tools_.engine.snapshot(), tools_.joiner,
         PageRequest{task_->table, task_->keep, pieces_, after_, tools_.transfers.window(peer_), only_});

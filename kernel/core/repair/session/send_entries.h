@@ -13,6 +13,7 @@ public:
                 wire::KeySlices only = {})
         : PeerStep(parent, std::move(done)), pieces_(std::move(pieces)), seen_(seen), only_(std::move(only)) {}
 
+    /// Without `seen`, the transfer ends early if the peer turns out to fetch the ranges itself (Task::spared).
     void go_on(const port::Turn& turn);
 
 private:

@@ -20,7 +20,16 @@ SyncRound::SyncRound(RoundTools& tools, const RoundRequest& request, Then then)
     task_->epoch = request.epoch;
     task_->keep = request.keep;
     task_->dry_run = request.dry_run;
+    task_->spares_filling = request.spares_filling;
     visited_.resize(request.others.size());
+}
+
+void SyncRound::stop() {
+    task_->stopped = true;
+    if (!task_->committing) return;
+    // This node may no longer be a replica, and may be about to report that it holds nothing in the range. No entries
+    // must appear afterwards. Any retirement cancels a load, and this one allows nothing to be purged.
+    (void)tools_.engine.retire(Retirement{*task_->committing, task_->table, false, WallTime{1}});
 }
 
 bool SyncRound::is_other(NodeId node) const {
@@ -241,8 +250,11 @@ void SyncRound::end(const port::Turn& turn) {
         tally.problem =
             kit::text(tally.entries_too_large, " entries are too large to send between nodes; resolve their siblings");
     outcome_.newer_permit = task_->newer_permit;
-    outcome_.answered =
+    outcome_.has_all =
         !task_->stopped && tally.silent.empty() && tally.entries_too_large == 0 && outcome_.newer_permit.us == 0;
+    outcome_.answered = outcome_.has_all && !task_->spared;
+    if (outcome_.has_all && task_->spared)
+        tally.problem = kit::text(tools_.name(*task_->spared), " is still receiving its data");
     const auto report = [self = shared_from_this(), then = std::move(then_)](const port::Turn& later) {
         kit::invariant(self->task_->last_fetched <= self->tools_.engine.synced(),
                        "a round ends only after the entries that it has fetched are synced");

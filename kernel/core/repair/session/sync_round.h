@@ -27,10 +27,15 @@ struct RoundRequest {
     /// The other members are not asked, so the caller must check them before any purge (awaited_proofs.h).
     bool needs_survey = false;
     bool dry_run = false;
+    /// A replica that gossips that it is missing data is sent no range of which it has less than half, because it
+    /// fetches such ranges itself, and faster. A round that spares a replica verifies nothing.
+    bool spares_filling = false;
 };
 
 struct RoundResult {
-    bool answered = false;  ///< All other replicas responded to every request.
+    /// All other replicas responded to every request, so this node has everything that any of them held.
+    bool has_all = false;
+    bool answered = false;  ///< In addition, no replica was spared, so the same holds for each of them.
     std::size_t equal = 0;  ///< Partitions in which nothing differed when the round began.
     bool lasting = false;   ///< The round failed for a reason other than a shutdown or a stale epoch or purge cutoff.
     WallTime newer_permit{0};
@@ -51,7 +56,7 @@ public:
     SyncRound(RoundTools& tools, const RoundRequest& request, Then then);
     void begin(const port::Turn& turn);
     /// Makes the round end soon without verifying anything.
-    void stop() { task_->stopped = true; }
+    void stop();
 
 private:
     struct Reported {

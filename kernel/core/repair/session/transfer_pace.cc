@@ -42,13 +42,14 @@ void TransferPace::answered(Instant now, NodeId peer, std::size_t entries, std::
     for (std::size_t i = 0; i < std::max<std::size_t>(entries, 1); ++i) of.window.answered(higher);
 }
 
-Duration TransferPace::pause_after_page(Instant now, NodeId peer, std::size_t entries, std::size_t bytes) {
+Duration TransferPace::pause_after_page(Instant now, NodeId peer, std::size_t entries, std::size_t bytes,
+                                        std::size_t bytes_on_wire) {
     Peer& of = peers_[peer];
     const std::uint64_t cost = page_cost(entries, bytes);
     pace_.worked(cost);
     const bool is_overloaded = std::max(of.pressure_milli, own_pressure()) > base::Pace::busy_milli;
     if (is_overloaded && !pace_.has_guarantee()) return overload_pause;
-    const Duration longest = pace_.longest_step(std::max(bytes, entries * entry_cost));
+    const Duration longest = pace_.longest_step(std::max(std::min(bytes, bytes_on_wire), entries * entry_cost));
     return std::max(of.throttle.pause_after(now, cost, of.pressure_milli, longest),
                     throttle_.pause_after(now, cost, own_pressure(), longest));
 }

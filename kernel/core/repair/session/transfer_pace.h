@@ -26,8 +26,10 @@ public:
     std::size_t window(NodeId peer);
     /// Records a peer's response to a request for this many entries, and how busy the peer reports to be.
     void answered(Instant now, NodeId peer, std::size_t entries, std::uint32_t pressure_milli);
-    /// Records that a page was transferred, and returns how long to wait before the next page.
-    Duration pause_after_page(Instant now, NodeId peer, std::size_t entries, std::size_t bytes);
+    /// Records that a page was transferred, and returns how long to wait before the next page. The guaranteed rate
+    /// counts `bytes_on_wire`, which is less than `bytes` if the page was compressed.
+    Duration pause_after_page(Instant now, NodeId peer, std::size_t entries, std::size_t bytes,
+                              std::size_t bytes_on_wire = SIZE_MAX);
     /// Records that a priority repair has begun, and returns how long to wait before the next one.
     Duration pause_after_round(Instant now);
 
