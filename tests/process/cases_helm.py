@@ -131,7 +131,7 @@ class Rendering(unittest.TestCase):
     def test_the_autoscaler_may_delete_only_the_claims_above_the_minimum(self):
         for most, names in (5, [["data-ashlar-3", "data-ashlar-4"]]), (3, []):
             rules = chart.render(autoscaling={**AUTOSCALING, "maxReplicas": most})["AutoscalerRole"]["rules"]
-            self.assertEqual([rule["resourceNames"] for rule in rules if "delete" in rule["verbs"]], names)
+            self.assertEqual([rule["resourceNames"] for rule in rules if "persistentvolumeclaims" in rule["resources"]], names)
             self.assertTrue(all(rule["resourceNames"] for rule in rules))
 
     def test_with_cert_manager_the_pods_mount_certificates_up_to_the_maximum(self):

@@ -3,6 +3,7 @@
 The upgrade also needs `tools/released 0.15.0`.
 """
 
+import contextlib
 import glob
 import json
 import os
@@ -16,7 +17,7 @@ import cases_kubernetes
 import chart
 from cases_kubernetes import GRACE_S, IN_TURN, WAIT
 from harness import PATIENCE_S, Cli, daemon_of, wait_until
-from pods import RELEASED_BUILD
+from pods import RELEASED_BUILD, send_signal
 
 # Each request reaches three replicas, so the high rate needs six nodes. The machine's other work must not count as load.
 LOW, HIGH = 4, 40
@@ -50,6 +51,15 @@ class Autoscaled(cases_kubernetes.Release):
         self.assertEqual(totals["failures"], [])
         self.assertGreater(totals["written"], 100)
         return totals["written"]
+
+    @contextlib.contextmanager
+    def autoscaler_stopped(self):
+        autoscaler = self.kubelet.autoscalers[-1]
+        send_signal(autoscaler, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            send_signal(autoscaler, signal.SIGCONT)
 
     def watch_counts(self):
         """Returns a function that lists every number of pods that the StatefulSet has had from now on."""
@@ -160,7 +170,7 @@ class NoRoom(Autoscaled):
         load = self.start_load(HIGH)
         wait_until("the pod that has room", lambda: len(self.served()) == 4, 4 * PATIENCE_S)
         wait_until("the reason", lambda: "cannot grow, because Kubernetes has not scheduled ashlar-4 (0/6 nodes are available" in self.status())
-        self.assertIn(b"has not scheduled ashlar-4", self.kubelet.running["ashlar-3"].run("ashlar", "status", "--json").stdout)
+        wait_until("every member to know it", lambda: b"has not scheduled" in self.kubelet.running["ashlar-3"].run("ashlar", "status", "--json").stdout)
 
         # Each operation begins while a pod is waiting for a machine.
         self.wait_for_a_pod_without_room()
@@ -176,17 +186,17 @@ class NoRoom(Autoscaled):
         self.ok("kubectl", "uncordon", evicted["spec"]["nodeName"])
         self.wait_for_replacement({"ashlar-2": evicted})
 
-        # The member loses its machine to the waiting pod, because the autoscaler is too late.
+        # The autoscaler is too late, and a taint lets the waiting pod win the member's machine.
         self.wait_for_a_pod_without_room()
-        restarted, autoscaler = self.pods()["ashlar-0"], self.kubelet.autoscalers[-1].process
-        autoscaler.send_signal(signal.SIGSTOP)
-        self.addCleanup(autoscaler.send_signal, signal.SIGCONT)
-        self.ok("kubectl", "cordon", restarted["spec"]["nodeName"])
-        self.ok("kubectl", "delete", "pod", "ashlar-0")
-        wait_until("the member's new pod", lambda: "Unschedulable" in json.dumps(self.pods().get("ashlar-0")))
-        self.ok("kubectl", "uncordon", restarted["spec"]["nodeName"])
-        wait_until("the machine's new pod", lambda: any(pod["spec"].get("nodeName") == restarted["spec"]["nodeName"] for pod in self.pods().values()))
-        autoscaler.send_signal(signal.SIGCONT)
+        restarted = self.pods()["ashlar-0"]
+        machine = restarted["spec"]["nodeName"]
+        with self.autoscaler_stopped():
+            self.ok("kubectl", "taint", "node", machine, "reserved:NoSchedule")
+            self.ok("kubectl", "patch", "pod/ashlar-4", "--type=json", "--patch", json.dumps(
+                [{"op": "add", "path": "/spec/tolerations/-", "value": {"key": "reserved", "operator": "Exists"}}]))
+            self.ok("kubectl", "delete", "pod", "ashlar-0")
+            wait_until("the new pod to run on that machine", lambda: "ashlar-4" in self.kubelet.running)
+            self.ok("kubectl", "taint", "node", machine, "reserved-")
         self.wait_for_replacement({"ashlar-0": restarted})
         self.assertEqual(len(self.racks()), 4)
 
@@ -197,6 +207,33 @@ class NoRoom(Autoscaled):
         self.assertTrue(all(has_quorum for _, has_quorum in self.settle()))
         self.assert_no_key_is_lost()
         print("\n%d keys\n%s" % (written, self.told()), file=sys.stderr)
+
+
+class ExhaustedQuota(Autoscaled):
+    def set_quota(self, nodes):
+        """Leaves room for this many nodes, the autoscaler and a job."""
+        hard = {"requests.cpu": "%d500m" % nodes}
+        self.ok("kubectl", "patch", "quota/team", "--patch", json.dumps({"spec": {"hard": hard}}))
+        wait_until("the new quota", lambda: self.api.get("resourcequotas/team")["status"].get("hard") == hard)
+
+    def test_the_status_names_the_quota_and_a_member_gets_its_share_back_from_a_new_pod(self):
+        self.ok("kubectl", "create", "quota", "team", "--hard=requests.cpu=1")
+        self.set_quota(3)
+        self.install("--set", AUTOSCALING)
+        self.upgrade("replicas=4")
+        wait_until("the reason", lambda: b"has not created ashlar-3 (check the namespace's quota" in self.ashlar("status").stdout)
+
+        # A new pod can win the race for the share of a member that restarts. Lowering the quota leads to the same state.
+        self.kubelet.is_pending = lambda pod: pod["metadata"]["name"] == "ashlar-3"
+        self.set_quota(4)
+        wait_until("the new pod", lambda: self.api.get("pods/ashlar-3"), 2 * PATIENCE_S)
+        self.set_quota(3)
+        with self.autoscaler_stopped():
+            self.ok("kubectl", "delete", "pod", "ashlar-0")
+            wait_until("the service to drop the pod", lambda: self.served() == ["ashlar-1", "ashlar-2"])
+        wait_until("the member", lambda: len(self.served()) == 3)
+        self.assertIn("to make room for a member", self.told())
+        self.assert_no_key_is_lost()
 
 
 class NumberOfPods(Autoscaled):

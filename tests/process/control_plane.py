@@ -16,7 +16,8 @@ from harness import PATIENCE_S, ROOT, wait_until
 from network import inside
 
 PORT = 6443
-CONTROLLERS = "statefulset,deployment,replicaset,job,endpointslice,garbagecollector,disruption,serviceaccount,persistentvolume-binder,pvc-protection,namespace"
+CONTROLLERS = ("statefulset,deployment,replicaset,job,endpointslice,garbagecollector,disruption,serviceaccount,persistentvolume-binder,pvc-protection,"
+               "namespace,resourcequota")
 
 
 def find_programs():

@@ -71,12 +71,17 @@ class Container:
             connection.close()
 
 
-def terminate(daemon):
-    """Sends SIGTERM to the container's first process, which is the child of unshare, and returns its exit code."""
+def send_signal(daemon, number):
+    """Sends the signal to the container's first process, which is the child of unshare."""
     pid = daemon.process.pid
     with contextlib.suppress(FileNotFoundError, ProcessLookupError):
         for child in pathlib.Path("/proc/%d/task/%d/children" % (pid, pid)).read_text().split():
-            os.kill(int(child), signal.SIGTERM)
+            os.kill(int(child), number)
+
+
+def terminate(daemon):
+    """Stops the container as the kubelet does, and returns its exit code."""
+    send_signal(daemon, signal.SIGTERM)
     code = daemon.process.wait(PATIENCE_S)
     daemon.check_reports()
     return code

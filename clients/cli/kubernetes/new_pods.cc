@@ -81,7 +81,8 @@ std::string NewPods::describe(int ordinal, const SparePod& spare) const {
     if (spare.pod.phase == Pod::Phase::missing)
         return "Kubernetes has not created " + name +
                " (check the namespace's quota, and see `kubectl describe statefulset " + release_.name + "`)";
-    if (spare.pod.phase == Pod::Phase::unscheduled) return "Kubernetes has not scheduled " + name + why;
+    if (spare.pod.phase == Pod::Phase::unscheduled)
+        return "Kubernetes has not scheduled " + name + (why.empty() ? " (it may be waiting for its volume)" : why);
     return spare.status ? name + " has not joined (see its log)" : name + " has not started" + why;
 }
 

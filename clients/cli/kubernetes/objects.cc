@@ -102,6 +102,12 @@ Result<Pod> Objects::pod(int ordinal) const {
     return out;
 }
 
+Result<Done> Objects::delete_pod(int ordinal) const {
+    const auto done = call("DELETE", path("/api/v1", "pods/" + release_.pod(ordinal)), "");
+    if (!done && done.failure().reason != "not_found") return done.failure();
+    return Done{};
+}
+
 Result<bool> Objects::has_claim(int ordinal) const {
     const auto claim =
         call("GET", path("/api/v1", "persistentvolumeclaims/data-" + release_.pod(ordinal)), "PersistentVolumeClaim");

@@ -24,6 +24,8 @@ public:
     /// Sets the number of pods, unless the StatefulSet has changed since it was read as `read`.
     Result<Done> scale(const StatefulSet& read, int replicas) const;
     Result<Pod> pod(int ordinal) const;
+    /// A missing pod is no error.
+    Result<Done> delete_pod(int ordinal) const;
     Result<bool> has_claim(int ordinal) const;
     /// Deletes the pod's volume claim, which Kubernetes keeps until the pod is gone. A missing claim is no error.
     Result<Done> delete_claim(int ordinal) const;

@@ -230,6 +230,11 @@ ScaleStep ScaleDecision::decide(const ScaleFacts& facts, std::int64_t now) {
     // Helm has rendered the number of pods by the time that its job runs, so only a member's need justifies a change.
     if (facts.seen && (!facts.is_shrink_job_running || !disturbance_of(release_, facts).empty()))
         if (auto step = withdraw_pods(facts, now)) return *step;
+    // Kubernetes deletes no pod while it fails to create another, so a withdrawn pod can keep a member's quota for
+    // ever.
+    if (!facts.surplus.empty())
+        return {ScaleKind::delete_pods,
+                "deleting the pods from " + release_.pod(count) + " on, to make room for a member"};
     if (facts.is_shrink_job_running)
         return trouble(
             hold("waiting for an upgrade or a rollback, whose job " + release_.name + "-shrink has not ended"));

@@ -17,7 +17,7 @@
 namespace ashlar::cli::kubernetes {
 
 struct ScaleStep {
-    enum class Kind { none, scale, delete_claims, decommission, cancel };
+    enum class Kind { none, scale, delete_pods, delete_claims, decommission, cancel };
     Kind kind = Kind::none;
     std::string sentence = {};
     int replicas = 0;              ///< For `scale`: the new number of pods.

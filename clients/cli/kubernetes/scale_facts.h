@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "autoscale/seen.h"
 #include "kubernetes/release.h"
@@ -22,6 +23,8 @@ struct ScaleFacts {
     std::map<int, SparePod> spare;        ///< By ordinal.
     /// The members' pods by ordinal. They are read only if the StatefulSet shows that some are changing or not ready.
     std::map<int, Pod> members = {};
+    /// The pods beyond the StatefulSet's number that are not terminating. They are read only if a member's is missing.
+    std::vector<int> surplus = {};
 };
 
 }  // namespace ashlar::cli::kubernetes

@@ -40,7 +40,7 @@ bool Scaler::look() {
         log_line(step.sentence);
         return false;
     }
-    const auto done = carry_out(step, facts->set);
+    const auto done = carry_out(step, *facts);
     // The StatefulSet changes whenever a pod does, so a conflict is routine.
     if (!done && done.failure().reason == "conflict") return true;
     const std::string sentence = done ? step.sentence : step.sentence + ". This failed: " + done.failure().sentence;
@@ -69,6 +69,12 @@ Result<ScaleFacts> Scaler::gather() {
     for (const std::string& name : member_names(facts.seen->nodes))
         if (const int ordinal = release_.ordinal(name); ordinal >= 0)
             if (auto pod = objects_.pod(ordinal)) facts.members[ordinal] = std::move(*pod);
+    if (std::ranges::none_of(facts.members, [](const auto& one) { return one.second.phase == Pod::Phase::missing; }))
+        return facts;
+    for (int ordinal = std::max(set->replicas, needed); ordinal < wanted_.most; ++ordinal)
+        if (const auto pod = objects_.pod(ordinal);
+            pod && pod->phase != Pod::Phase::missing && pod->phase != Pod::Phase::terminating)
+            facts.surplus.push_back(ordinal);
     return facts;
 }
 
@@ -80,14 +86,16 @@ std::optional<autoscale::Seen> Scaler::see() {
     auto seen = autoscale::see(session, wanted_.rules);
     if (!seen) return std::nullopt;
     if (!seen->advice.empty()) datacentre_ = seen->advice.front().datacentre;
-    running_ = names_where(seen->nodes, [this](const auto& node) {
+    auto running = names_where(seen->nodes, [this](const auto& node) {
         return node.member && !is_down(node) && release_.ordinal(node.name) >= 0;
     });
+    // A member that has joined or returned does not have the note yet.
+    if (std::exchange(running_, running) != running) note_again_ = 0;
     if (!std::exchange(has_recalled_, true)) recall();
     return std::move(*seen);
 }
 
-Result<Done> Scaler::carry_out(const ScaleStep& step, const StatefulSet& set) {
+Result<Done> Scaler::carry_out(const ScaleStep& step, const ScaleFacts& facts) {
     switch (step.kind) {
         case ScaleStep::Kind::none:
             break;
@@ -97,10 +105,14 @@ Result<Done> Scaler::carry_out(const ScaleStep& step, const StatefulSet& set) {
                 decision_.set_vacated(step.claims);
                 leave_note(step.problem);
             }
-            for (int ordinal = set.replicas; ordinal < step.replicas; ++ordinal)
+            for (int ordinal = facts.set.replicas; ordinal < step.replicas; ++ordinal)
                 if (const auto has_claim = objects_.has_claim(ordinal); has_claim && !*has_claim)
                     decision_.had_no_claim(ordinal);
-            return objects_.scale(set, step.replicas);
+            return objects_.scale(facts.set, step.replicas);
+        case ScaleStep::Kind::delete_pods:
+            for (const int ordinal : facts.surplus)
+                if (const auto deleted = objects_.delete_pod(ordinal); !deleted) return deleted;
+            break;
         case ScaleStep::Kind::delete_claims:
             for (const int ordinal : step.claims) {
                 const auto deleted = objects_.delete_claim(ordinal);

@@ -27,7 +27,7 @@ private:
     /// Returns the cluster's state, if a member responds.
     std::optional<autoscale::Seen> see();
     void recall();
-    Result<Done> carry_out(const ScaleStep& step, const StatefulSet& set);
+    Result<Done> carry_out(const ScaleStep& step, const ScaleFacts& facts);
     /// Sends the members the problem to show in their status, and the state to keep for the next autoscaler.
     void leave_note(const std::string& problem);
     void log_line(const std::string& sentence);

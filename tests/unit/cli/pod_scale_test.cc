@@ -184,6 +184,16 @@ TEST_F(PodScaling, NewPodsGiveWayAtOnceToARolloutOrAMemberThatRestarts) {
     }
 }
 
+TEST_F(PodScaling, DeletesAWithdrawnPodItselfIfKubernetesCannotCreateAMembersPod) {
+    begin(3, "short", 6);
+    facts.members[1].phase = Pod::Phase::missing;
+    EXPECT_EQ(next().kind, Kind::none);
+    facts.surplus = {3};
+    EXPECT_EQ(next().kind, Kind::delete_pods);
+    facts.set.replicas = 0;
+    EXPECT_EQ(next().kind, Kind::none);
+}
+
 TEST_F(PodScaling, AnOutdatedPodThatKubernetesWillNotReplaceDoesNotPreventGrowth) {
     begin(3, "short", 6);
     facts.set.revision = "new";

@@ -24,7 +24,7 @@ rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ quote $name }}], verbs: [get]}
   - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ quote $name }}], verbs: [patch]}
   - {apiGroups: [batch], resources: [jobs], resourceNames: [{{ $name }}-shrink], verbs: [get]}
-  - {apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [get]}
+  - {apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [get, delete]}
   {{- /* The claims of the minimum number of pods are left out. A rule with no names would cover every claim. */}}
   {{- with slice $claims (min (int .Values.replicas) (len $claims)) }}
   - {apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: {{ toJson . }}, verbs: [get, delete]}
