@@ -33,6 +33,14 @@ std::int64_t throttled_periods(const std::string& group) {
     return 0;
 }
 
+/// Returns how long the calling thread has waited for a CPU, or 0 if the kernel does not count that. A node that other
+/// processes starve uses little CPU time, although it has none to spare.
+std::int64_t waited_for_cpu_us(const std::string& root) {
+    std::int64_t ran_ns = 0, waited_ns = 0;
+    std::ifstream(root + "/proc/thread-self/schedstat") >> ran_ns >> waited_ns;
+    return waited_ns / 1000;
+}
+
 }  // namespace
 
 ProcessorLimit processor_limit(const std::string& root) {
@@ -56,7 +64,8 @@ std::optional<std::uint32_t> BusyShare::measure(Instant now) {
     // Read the limit each time, because a running container's limits can change. These files need no disk I/O.
     const ProcessorLimit limit = processor_limit(root_);
     const Duration passed = now - last_;
-    const Duration loop{clock_us(CLOCK_THREAD_CPUTIME_ID)}, process{clock_us(CLOCK_PROCESS_CPUTIME_ID)};
+    const Duration loop{clock_us(CLOCK_THREAD_CPUTIME_ID) + waited_for_cpu_us(root_)};
+    const Duration process{clock_us(CLOCK_PROCESS_CPUTIME_ID)};
     const std::int64_t of_loop = (loop - loop_).us * 1000 / passed.us;
     const std::int64_t of_process = (process - process_).us * 1'000'000 / passed.us / limit.milli;
     const std::int64_t throttled = (limit.throttled - throttled_).us * 1000 / passed.us;

@@ -26,14 +26,15 @@ public:
     explicit BusyShare(std::string root = "") : root_(std::move(root)) {}
 
     /// Returns the utilisation since the last measurement in thousandths, or nothing until `pause` has passed. It is
-    /// the highest of three figures: the event loop's CPU usage, the process's usage of its CPUs, and the fraction of
-    /// time in which a cgroup was throttled, possibly by other processes. Call it on the event loop's thread.
+    /// the highest of three figures: the time in which the event loop ran or waited for a CPU, the process's usage of
+    /// its CPUs, and the time in which a cgroup was throttled, possibly by other processes. Call it on the event loop's
+    /// thread.
     std::optional<std::uint32_t> measure(Instant now);
 
 private:
     std::string root_;
     Instant last_{0};
-    Duration loop_{0};  ///< The CPU time of the event loop's thread at the last measurement.
+    Duration loop_{0};  ///< How long the event loop's thread had been runnable at the last measurement.
     Duration process_{0};
     Duration throttled_{0};
 };

@@ -79,5 +79,13 @@ TEST_F(CgroupCpuQuota, ThrottlingCountsAsUtilisationEvenIfTheQuotaWasSetAfterSta
     EXPECT_EQ(after_hours(5), 0u);
 }
 
+TEST_F(CgroupCpuQuota, WaitingForACpuThatOtherProcessesUseCountsAsUtilisation) {
+    BusyShare share(root_.path());
+    put("/proc/thread-self/schedstat", "5 7000000000 3");
+    EXPECT_EQ(share.measure(Instant{0} + seconds(3600)), std::nullopt);
+    put("/proc/thread-self/schedstat", "5 2707000000000 4");
+    EXPECT_EQ(share.measure(Instant{0} + seconds(7200)), 750u);
+}
+
 }  // namespace
 }  // namespace ashlar::host
