@@ -434,8 +434,8 @@ struct ChangeRingRequest {
    * "plan" computes what a change would do, without making it.
    * "commit" starts a planned change, and must be sent to the node that made the plan.
    * "pause" and "resume" control rebalancing, and "cancel" moves the partitions back.
-   * "advice" reports how many nodes are needed.
-   * "note" stores `autoscale` on the node.
+   * "advice" reports how many nodes are needed, and "note" stores `autoscale` on the node.
+   * "targets" makes `rules` the node's default for `autoscale.lasts_s` seconds, also in its status (since 1.0.0).
    */
   1: string action
   /**
@@ -473,9 +473,9 @@ struct ChangeRingRequest {
   14: optional list<NodeSetting> datacentre
   /** For "plan": the replicator plugin to switch to. Cannot be combined with other changes. */
   15: optional string replicator
-  /** For "advice". */
+  /** For "advice" and "targets". */
   16: optional CapacityRules rules
-  /** For "note". */
+  /** For "note" and "targets". */
   17: optional AutoscaleNote autoscale
   /**
    * For "plan": double the number of partitions until there are this many. Cannot be combined with other changes. A node

@@ -78,18 +78,19 @@ Result<void> read_capacity_rules(const thrift::CapacityRules& from, CapacityRule
 Result<void> read_ring_request(const thrift::ChangeRingRequest& from, RingRequest& into) {
     using Action = RingRequest::Action;
     constexpr std::pair<View, Action> actions[] = {
-        {"status", Action::status}, {"plan", Action::plan},     {"commit", Action::commit}, {"pause", Action::pause},
-        {"resume", Action::resume}, {"cancel", Action::cancel}, {"advice", Action::advice}, {"note", Action::note}};
+        {"status", Action::status}, {"plan", Action::plan},     {"commit", Action::commit},
+        {"pause", Action::pause},   {"resume", Action::resume}, {"cancel", Action::cancel},
+        {"advice", Action::advice}, {"note", Action::note},     {"targets", Action::targets}};
     const auto action = std::ranges::find(actions, View(from.action), &std::pair<View, Action>::first);
     if (action == std::end(actions))
         return fail(Code::invalid_request,
                     kit::text("action '", View(from.action).substr(0, 32),
-                              "' is not status, plan, commit, pause, resume, cancel, advice or note"));
+                              "' is not status, plan, commit, pause, resume, cancel, advice, note or targets"));
     into.action = action->second;
     into.note = {from.autoscale.sentences, seconds(from.autoscale.lasts_s), from.autoscale.memory,
                  from.autoscale.written_s};
     if (from.__isset.rules)
-        if (auto taken = read_capacity_rules(from.rules, into.rules); !taken) return taken;
+        if (auto taken = read_capacity_rules(from.rules, into.rules.emplace()); !taken) return taken;
     into.join = from.join;
     into.leave = from.leave;
     into.dead = from.dead;

@@ -37,7 +37,7 @@ struct CapacityAdvice {
         quiet,      ///< Fewer nodes would suffice, but not yet for long enough to remove one.
         ample,      ///< Fewer nodes have sufficed for CapacityRules::ample_for.
         rising,     ///< More nodes are needed, but not yet for long enough to add one.
-        lacking,    ///< More nodes have recently been needed for CapacityRules::short_for in total.
+        lacking,    ///< More nodes are needed on average, and have been for CapacityRules::short_for in total.
         moving,     ///< Rebalancing is in progress.
         blocked,    ///< A node is down, or its metrics are missing.
         no_relief,  ///< The node that was added last did not reduce the load.

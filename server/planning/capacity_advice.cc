@@ -1,7 +1,6 @@
 #include "server/planning/capacity_advice.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <set>
 #include <tuple>
@@ -24,8 +23,15 @@ constexpr std::uint32_t full_milli = 850, calm_milli = 500, waits_long_milli = 5
 constexpr std::uint64_t backlog_most_percent = 50;
 /// A size that had to be restored is kept until the traffic has fallen to this percentage.
 constexpr std::uint64_t fallen_traffic_percent = 75;
-/// The wait before a removal is extended to cover a cycle of the traffic that lasts at most this many waits.
-constexpr std::int64_t cycle_most_waits = 4;
+/// The traffic is averaged over this many times CapacityRules::short_for, which is a quarter of an hour by default.
+constexpr std::int64_t averaged_waits = 5;
+/// A removal must be worth the data that it moves, so it waits this long for each megabyte on a node, up to a day.
+constexpr Duration wait_for_a_megabyte = milliseconds(170), data_wait_most = seconds(24 * 3600);
+/// The copies of the data that may move in 24 hours, in thousandths. The rest of three copies is left for growth beyond
+/// the day's largest size, which is never refused.
+constexpr std::uint64_t moved_a_day_milli = 2700;
+/// Less data than this costs too little to need a budget.
+constexpr std::uint64_t budgeted_bytes_least = 1'000'000'000;
 
 std::string time_text(Duration time) {
     const std::int64_t whole = time.us / 1'000'000;
@@ -82,6 +88,25 @@ const char* obstacle_to_shrinking(const CapacityNode& node) {
     return node.is_refilled ? " is still being rebuilt" : nullptr;
 }
 
+/// Returns the part of the data that moves when the number of nodes changes in one plan, in thousandths.
+std::uint64_t moved_milli(std::uint64_t from, std::uint64_t to) {
+    const std::uint64_t larger = std::max({from, to, std::uint64_t{1}});
+    return (larger - std::min(from, to)) * 1000 / larger;
+}
+
+/// Whether the day's budget covers shrinking to `wanted` nodes, and then growing back to the day's largest size in the
+/// most expensive way, which is one node at a time.
+bool can_afford_removal(const CapacityHistory& history, std::uint32_t wanted) {
+    std::uint64_t total = moved_milli(history.have(), wanted);
+    std::uint32_t largest = history.have();
+    for (const CapacityHistory::Resize& resize : history.resizes()) {
+        total += moved_milli(resize.from, resize.to);
+        largest = std::max(largest, resize.from);
+    }
+    for (std::uint32_t size = wanted; size < largest; ++size) total += moved_milli(size, size + 1);
+    return total <= moved_a_day_milli;
+}
+
 /// Computes the advice for a data centre or cluster. It tests the conditions in docs/scaling.md until one applies.
 class Judge {
 public:
@@ -97,14 +122,11 @@ public:
         for (const CapacitySample& latest : history.last(Duration{0}, window_)) now_ = latest;
         const std::uint64_t share = now_.data_bytes / std::max(have_, 1u);
         time_to_serve_ = rules.machine_time + seconds(static_cast<std::int64_t>(group.rate.seconds_for(share)));
-        short_for_ = std::max(rules.short_for, Duration{time_to_serve_.us / 10});
-        ample_for_ = std::max(rules.ample_for, Duration{time_to_serve_.us * 3});
-        // A peak that returns soon after each removal, such as an hourly job, is cheaper to wait for than to follow.
-        if (history.cycle().us <= rules.ample_for.us * cycle_most_waits)
-            ample_for_ = std::max(ample_for_, Duration{history.cycle().us * 5 / 4});
-        // The averages are shorter here, because they make a spike seem longer than it was.
-        recent_ = history.last(Duration{short_for_.us * 10 / 3}, Duration{window_.us / 2});
-        for (CapacitySample& load : recent_) load = without_hot_keys(load);
+        short_for_ = rules.short_for;
+        averaged_for_ = Duration{short_for_.us * averaged_waits};
+        worth_following_ = short_for_ + rules.machine_time;
+        const Duration data_wait{wait_for_a_megabyte.us * static_cast<std::int64_t>(share / 1'000'000)};
+        ample_for_ = std::max(rules.ample_for, std::min(data_wait, data_wait_most));
         out_.counts_machines =
             std::ranges::any_of(group.nodes, [](const CapacityNode& node) { return !node.machine.empty(); });
         out_.datacentre = group.datacentre;
@@ -120,8 +142,10 @@ public:
     }
 
     CapacityAdvice advice() {
-        if (recent_.empty()) conclude(State::blocked, "no advice yet: this node has just started");
-        if (recent_.empty()) return std::move(out_);
+        if (history_.is_empty()) {
+            conclude(State::blocked, "no advice yet: this node has just started");
+            return std::move(out_);
+        }
         const bool is_decided = has_changed() || is_moving() || is_blocked() || is_short() || is_stalled() ||
                                 is_uneven() || is_slow() || is_ample();
         if (!is_decided)
@@ -157,26 +181,26 @@ private:
         CapacitySample load{};     ///< The load from which `wanted` follows.
     };
 
-    /// Sums the recent periods in which a target was exceeded, so that repeated bursts count like a lasting load.
+    bool is_lacking(const CapacitySample& load) const {
+        return std::max(need_.at_target(without_hot_keys(load)), least_) > have_;
+    }
+
+    /// The cluster is sized for the average traffic, so no burst can make it larger than its busiest quarter of an hour
+    /// justifies.
     Shortage shortage() const {
-        Shortage out;
-        std::vector<std::pair<std::uint32_t, std::size_t>> sizes;  // The size to grow to, and the index of its sample.
-        for (std::size_t at = 1; at < recent_.size(); ++at) {
-            if (std::max(need_.at_target(recent_[at]), least_) <= have_) continue;
-            out.lasted = out.lasted + (recent_[at].at - recent_[at - 1].at);
-            sizes.emplace_back(need_.after_growth(recent_[at]), at);
-        }
         if (is_removal_harmful()) return {window_, history_.before()->have, now_};
-        if (out.lasted < short_for_) return out;
-        // Grow to the size that was needed for most of the waiting period, so that the highest spike does not decide.
-        const auto place = static_cast<std::int64_t>(sizes.size() - 1) * (short_for_.us * 2 / 3) / out.lasted.us;
-        std::ranges::nth_element(sizes, sizes.begin() + place, std::greater<>());
-        const auto [size, at] = sizes[static_cast<std::size_t>(place)];
-        out.load = recent_[at];
-        const std::uint32_t needed = need_.at_target(out.load);
+        const CapacitySample average = history_.with_average_traffic(now_, averaged_for_);
+        Shortage out{.load = without_hot_keys(average)};
+        if (!is_lacking(now_) && !is_lacking(average)) return out;
+        // These averages are short, because they make a spike seem longer than it was.
+        const std::vector<CapacitySample> recent = history_.last(averaged_for_, Duration{window_.us / 2});
+        for (std::size_t at = 1; at < recent.size(); ++at)
+            if (is_lacking(recent[at])) out.lasted = out.lasted + (recent[at].at - recent[at - 1].at);
+        if (!is_lacking(average) || out.lasted < (is_lacking(now_) ? short_for_ : worth_following_)) return out;
+        const std::uint32_t needed = need_.at_target(out.load), size = need_.after_growth(out.load);
         // The margin alone does not justify another round of racks.
         out.wanted = std::max(needed > have_ ? std::max(in_steps(needed), size - size % out_.step) : 0, least_);
-        out.wanted = std::max(std::min(out.wanted, std::max(2 * have_, in_steps(have_ + 1))), have_ + 1);
+        out.wanted = std::min(out.wanted, std::max(2 * have_, in_steps(have_ + 1)));
         return out;
     }
 
@@ -185,9 +209,9 @@ private:
     bool is_removal_harmful() const {
         const Duration passed = now_.at - history_.since();
         if (group_.moves || passed < window_ || passed > ample_for_ || !history_.has_removal_hurt(now_)) return false;
-        return std::ranges::all_of(recent_, [this](const CapacitySample& load) {
-            return now_.at - load.at > window_ || need_.at_target(load) > have_;
-        });
+        return std::ranges::all_of(
+            history_.last(window_, Duration{window_.us / 2}),
+            [this](const CapacitySample& load) { return need_.at_target(without_hot_keys(load)) > have_; });
     }
 
     /// Returns true, and sets the advice to "no advice yet", if the ring has changed since the last sample. The history
@@ -260,8 +284,14 @@ private:
     std::string advise_growth(const Shortage& lack) {
         out_.wanted = lack.wanted;
         out_.resource = need_.scarcest(lack.load);
-        return kit::text("scale up from ", have_, " to ", nodes_text(lack.wanted), ": ", cause(lack.load),
-                         is_removal_harmful() ? " since the last removal" : " for " + time_text(lack.lasted));
+        const std::string when = is_removal_harmful()       ? " since the last removal"
+                                 : is_by_traffic(lack.load) ? ", averaged over " + time_text(averaged_for_)
+                                                            : " for " + time_text(lack.lasted);
+        return kit::text("scale up from ", have_, " to ", nodes_text(lack.wanted), ": ", cause(lack.load), when);
+    }
+
+    bool is_by_traffic(const CapacitySample& load) const {
+        return need_.at_target(load) > have_ && !is_stored_data(need_.scarcest(load));
     }
 
     std::string cause(const CapacitySample& load) const {
@@ -273,10 +303,14 @@ private:
         if (lack.wanted == 0) {
             const CapacitySample load = without_hot_keys(now_);
             const std::uint32_t need = std::max(need_.at_target(load), least_);
-            return need > have_ &&
-                   conclude(State::rising, kit::text("may need to scale up from ", have_, " to ", nodes_text(need),
-                                                     ": ", cause(load), " for ", time_text(lack.lasted),
-                                                     " (scaling up is advised after ", time_text(short_for_), ")"));
+            if (need <= have_) return false;
+            const std::string condition =
+                is_by_traffic(load) ? ", once the average over " + time_text(averaged_for_) + " is too high as well"
+                                    : "";
+            return conclude(State::rising,
+                            kit::text("may need to scale up from ", have_, " to ", nodes_text(need), ": ", cause(load),
+                                      " for ", time_text(lack.lasted), " (scaling up is advised after ",
+                                      time_text(short_for_), condition, ")"));
         }
         if (least_ <= have_ && brought_no_relief(lack)) {
             const auto& before = *history_.before();
@@ -389,7 +423,15 @@ private:
                                       ": ", need_.use(now_), "; load has been low for ", time_text(now_.at - low_since),
                                       " (scaling down is advised after ", time_text(ample_for_), ")"));
         // Remove at most a quarter of the nodes, or one of each rack, because a smaller cache can have sudden effects.
-        out_.wanted = std::max(highest, (have_ - std::max(have_ / 4, 1u)) / out_.step * out_.step);
+        std::uint32_t wanted = std::max(highest, (have_ - std::max(have_ / 4, 1u)) / out_.step * out_.step);
+        while (wanted < have_ && now_.data_bytes >= budgeted_bytes_least && !can_afford_removal(history_, wanted))
+            wanted = in_steps(wanted + 1);
+        if (wanted >= have_)
+            return conclude(
+                State::steady,
+                kit::text(nodes_text(have_),
+                          " are kept, because scaling has moved much data in the last 24 h: ", need_.use(now_)));
+        out_.wanted = wanted;
         out_.removable = choose_leavers(group_.nodes, have_ - out_.wanted);
         std::uint64_t bytes = 0;
         for (const CapacityNode& node : group_.nodes)
@@ -409,9 +451,10 @@ private:
     CapacityNeed need_;
     Duration window_;
     CapacitySample now_{};
-    std::vector<CapacitySample> recent_;  ///< The load without hot keys, in the period that counts for scaling up.
-    Duration time_to_serve_{0};           ///< The time from requesting a new node until it serves.
-    Duration short_for_{0}, ample_for_{0};
+    Duration time_to_serve_{0};  ///< The time from requesting a new node until it serves.
+    Duration short_for_{0}, averaged_for_{0}, ample_for_{0};
+    /// A shortage that is over counts only if it lasted this long, so that a new machine could have started.
+    Duration worth_following_{0};
     CapacityAdvice out_;
 };
 

@@ -1,8 +1,9 @@
 // Computes how many nodes a data centre or cluster needs, and explains the result in a sentence. The code is pure.
 //
-// The scarcest resource determines the need (capacity_need.h). It must persist for some minutes before the advice is to
-// add nodes, and for longer before it is to remove any, because every change moves data. Missing measurements never
-// cause growth, and they prevent shrinking (docs/internals/decisions/033-capacity-by-load.md).
+// The scarcest resource determines the need (capacity_need.h). Two rules bound the cost of following the traffic: the
+// cluster grows only to what the average of a quarter of an hour needs, and it shrinks only within a daily budget of
+// moved data. Missing measurements never cause growth, and they prevent shrinking
+// (docs/internals/decisions/033-capacity-by-load.md).
 #pragma once
 
 #include <functional>

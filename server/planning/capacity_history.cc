@@ -7,13 +7,25 @@ namespace ashlar::server {
 namespace {
 
 constexpr Duration samples_kept = seconds(3600), minutes_kept = seconds(48 * 3600);
-constexpr Duration minute = seconds(60);
+constexpr Duration minute = seconds(60), day = seconds(24 * 3600);
 /// A disk or a processor is saturated above the first utilisation, and a disk's reads do not queue below the second.
 constexpr std::uint64_t saturated_milli = 850, unqueued_milli = 300;
 /// The cost of a request varies by itself, so only a rise above this percentage is attributed to a ring change.
 constexpr std::uint64_t dearer_percent = 115;
 /// Traffic up to this percentage of an earlier rate counts as the same.
 constexpr std::uint64_t same_traffic_percent = 110;
+
+using Figure = std::uint64_t CapacitySample::*;
+/// The figures that follow the traffic. Rebalancing adds to the first group.
+constexpr Figure work_figures[] = {&CapacitySample::load_milli, &CapacitySample::hot_load_milli,
+                                   &CapacitySample::disk_reads, &CapacitySample::disk_load_milli,
+                                   &CapacitySample::slowed_milli};
+constexpr Figure request_figures[] = {&CapacitySample::requests, &CapacitySample::hot_requests};
+
+void for_traffic_figures(auto visit) {
+    for (const Figure figure : work_figures) visit(figure);
+    for (const Figure figure : request_figures) visit(figure);
+}
 
 /// A running sum of samples, for a moving average.
 struct Sum {
@@ -48,29 +60,36 @@ void CapacityHistory::add(const CapacitySample& sample, std::uint32_t have, bool
     if (have != have_ || moves != moves_) restart(sample, have, moves);
     samples_.push_back(sample);
     while (sample.at - samples_.front().at > samples_kept) samples_.pop_front();
-    if (sample.at - (minutes_.empty() ? since_ : minutes_.back().at) < minute) return;
+    if (sample.at - (minutes_.empty() ? since_ : std::max(since_, minutes_.back().at)) < minute) return;
     minutes_.push_back(last(Duration{0}, minute).back());
     while (sample.at - minutes_.front().at > minutes_kept) minutes_.pop_front();
     if (harmful_ && sample.at - harmful_->sample.at > minutes_kept) harmful_.reset();
-    if (rose_at_ && sample.at - *rose_at_ > minutes_kept) cycle_ = Duration{0};
+    while (!resizes_.empty() && sample.at - resizes_.front().at > day) resizes_.pop_front();
     learn_about_disks(minutes_.back());
 }
 
 void CapacityHistory::restart(const CapacitySample& sample, std::uint32_t have, bool moves) {
-    if (have != have_ && !samples_.empty()) {
+    if (!samples_.empty()) {
         const CapacitySample latest = last(Duration{0}, minute).back();
         if (have > have_ && has_removal_hurt(latest)) harmful_ = before_;
-        if (have > have_ && (!before_ || before_->have > have_)) {
-            if (rose_at_) cycle_ = sample.at - *rose_at_;
-            rose_at_ = sample.at;
+        if (have != have_) {
+            before_ = Before{latest, have_};
+            resizes_.push_back({sample.at, have_, have});
         }
-        before_ = Before{latest, have_};
+        if (moves_) discount_rebalancing();
+        if (!moves_) at_rest_ = latest;
     }
     have_ = have;
     moves_ = moves;
     since_ = sample.at;
-    samples_.clear();
-    minutes_.clear();
+}
+
+/// Limits the work that was measured during a rebalancing to what it was before, so that the cost of adding nodes does
+/// not call for yet more nodes.
+void CapacityHistory::discount_rebalancing() {
+    for (std::deque<CapacitySample>* all : {&samples_, &minutes_})
+        for (auto one = std::ranges::lower_bound(*all, since_, {}, &CapacitySample::at); one != all->end(); ++one)
+            for (const Figure figure : work_figures) (*one).*figure = std::min((*one).*figure, at_rest_.*figure);
 }
 
 void CapacityHistory::learn_about_disks(const CapacitySample& load) {
@@ -106,18 +125,43 @@ bool CapacityHistory::has_removal_hurt(const CapacitySample& now) const {
 std::vector<CapacitySample> CapacityHistory::last(Duration span, Duration window) const {
     std::vector<CapacitySample> out;
     if (samples_.empty()) return out;
-    const Instant from{samples_.back().at.us - span.us};
-    const auto first_minute = std::ranges::lower_bound(minutes_, from, {}, &CapacitySample::at);
-    std::copy_if(first_minute, minutes_.end(), std::back_inserter(out),
-                 [this](const CapacitySample& one) { return one.at < samples_.front().at; });
+    const Instant end = samples_.back().at, from = std::max(since_, Instant{end.us - span.us});
+    const Instant exact_from = std::max(from, window >= minute ? end : samples_.front().at);
+    std::copy(std::ranges::lower_bound(minutes_, from, {}, &CapacitySample::at),
+              std::ranges::lower_bound(minutes_, exact_from, {}, &CapacitySample::at), std::back_inserter(out));
     Sum sum;
-    auto oldest = std::ranges::lower_bound(samples_, Instant{from.us - window.us}, {}, &CapacitySample::at);
+    const Instant summed_from = std::max(since_, Instant{exact_from.us - window.us});
+    auto oldest = std::ranges::lower_bound(samples_, summed_from, {}, &CapacitySample::at);
     for (auto sample = oldest; sample != samples_.end(); ++sample) {
         sum.add(*sample);
         for (; sample->at - oldest->at >= window && oldest != sample; ++oldest) sum.remove(*oldest);
-        if (from <= sample->at) out.push_back(sum.average(sample->at));
+        if (exact_from <= sample->at) out.push_back(sum.average(sample->at));
     }
     return out;
+}
+
+CapacitySample CapacityHistory::with_average_traffic(CapacitySample now, Duration span) const {
+    if (samples_.empty()) return now;
+    const auto in_ms = [](Duration time) { return static_cast<std::uint64_t>(time.us / 1000); };
+    Instant until = samples_.back().at;
+    span = std::clamp(span, pause, minutes_kept);
+    const Instant from{until.us - span.us};
+    CapacitySample sum;
+    // Each sample stands for the time since the one before it.
+    const auto add_backwards = [&](const std::deque<CapacitySample>& all, Duration usual) {
+        for (auto one = all.rbegin(); one != all.rend() && from < until; ++one) {
+            const auto earlier = std::next(one);
+            const Instant began = std::max(from, earlier == all.rend() ? Instant{one->at.us - usual.us} : earlier->at);
+            if (until <= began) continue;
+            const std::uint64_t weight = in_ms(until - began);
+            for_traffic_figures([&](Figure figure) { sum.*figure += (*one).*figure * weight; });
+            until = began;
+        }
+    };
+    add_backwards(samples_, pause);
+    add_backwards(minutes_, minute);
+    for_traffic_figures([&](Figure figure) { now.*figure = sum.*figure / in_ms(span); });
+    return now;
 }
 
 }  // namespace ashlar::server

@@ -1,8 +1,8 @@
 // The load history of a group of nodes: a sample every few seconds for the last hour, and one per minute for two days.
 // The class performs no I/O.
 //
-// The samples restart at every ring change, because earlier measurements say little about the new ring. What the class
-// has learned about the disks and about earlier changes of the size is kept.
+// Most questions concern only the samples since the last ring change, because earlier ones say little about the new
+// ring. The average traffic, and what the class has learned about the disks and about changes of the size, outlast it.
 #pragma once
 
 #include <cstdint>
@@ -20,13 +20,25 @@ public:
 
     /// Adds a sample. `have` is the number of nodes in the target ring, and `moves` is true during a rebalancing.
     void add(const CapacitySample& sample, std::uint32_t have, bool moves);
+    bool is_empty() const { return samples_.empty(); }
     std::uint32_t have() const { return have_; }
     bool moves() const { return moves_; }
     Instant since() const { return since_; }  ///< The time of the last ring change.
 
     /// Returns the moving averages over `window` for the last `span`, or since the last ring change if that is shorter.
-    /// The oldest is first. Beyond the last hour, there is one average per minute.
+    /// The oldest is first. Beyond the last hour, or if `window` is a minute, there is one average per minute.
     std::vector<CapacitySample> last(Duration span, Duration window) const;
+    /// Returns `now` with its figures for the traffic replaced by their averages over the last `span`, across ring
+    /// changes. The time before the first sample counts as idle, so the result never overstates the traffic.
+    CapacitySample with_average_traffic(CapacitySample now, Duration span) const;
+
+    /// A change in the number of nodes.
+    struct Resize {
+        Instant at{0};
+        std::uint32_t from = 0, to = 0;
+    };
+    /// The changes of the last 24 hours.
+    const std::deque<Resize>& resizes() const { return resizes_; }
 
     /// The load and the number of nodes just before that number last changed.
     struct Before {
@@ -37,9 +49,6 @@ public:
     /// The same for the latest removal that had to be undone, because the remaining nodes were overloaded by the same
     /// traffic. It is remembered for two days.
     const std::optional<Before>& before_harmful_removal() const { return harmful_; }
-    /// The time between the last two rises of the size that had a removal between them, or 0. It is remembered for two
-    /// days.
-    Duration cycle() const { return cycle_; }
     /// Whether the last change removed nodes, and the load has risen since although the traffic has not.
     bool has_removal_hurt(const CapacitySample& now) const;
     /// Whether each request costs more than `percent` of what it did before the last change.
@@ -57,6 +66,7 @@ private:
         std::uint64_t reads = 0;
     };
     void restart(const CapacitySample& sample, std::uint32_t have, bool moves);
+    void discount_rebalancing();
     void learn_about_disks(const CapacitySample& minute);
 
     std::uint32_t have_ = 0;
@@ -66,8 +76,8 @@ private:
     std::deque<CapacitySample> minutes_;  ///< One average per minute.
     std::optional<Before> before_;
     std::optional<Before> harmful_;
-    std::optional<Instant> rose_at_;  ///< When the size last began to rise.
-    Duration cycle_{0};
+    CapacitySample at_rest_;  ///< The load before the latest rebalancing.
+    std::deque<Resize> resizes_;
     ReadRate limit_;
     std::deque<ReadRate> proven_;  ///< Each rate is later and lower than the one before it.
 };

@@ -8,6 +8,9 @@ namespace ashlar::server {
 namespace {
 
 constexpr std::uint64_t million = 1'000'000;
+/// After a removal, the traffic may use the first part of its targets. The stored data, and disks whose limit is
+/// unknown, may use the second.
+constexpr std::uint64_t traffic_margin_milli = 900, margin_milli = 800;
 
 std::uint64_t rounded_up(std::uint64_t amount, std::uint64_t of) {
     return (amount + of - 1) / of;
@@ -16,10 +19,6 @@ std::uint64_t rounded_up(std::uint64_t amount, std::uint64_t of) {
 /// Returns `amount` in millionths of `target`. A target of 0 calls for no nodes.
 std::uint64_t share(std::uint64_t amount, std::uint64_t target) {
     return target == 0 ? 0 : amount * million / target;
-}
-
-std::uint64_t fill_milli(const CapacitySample& load) {
-    return load.disk_bytes == 0 ? 0 : load.data_bytes * 1000 / load.disk_bytes;
 }
 
 }  // namespace
@@ -36,6 +35,15 @@ std::uint64_t CapacityNeed::disk_load_milli(const CapacitySample& load) const {
     return std::max(load.disk_load_milli, share(load.disk_reads, limit) / 1000);
 }
 
+std::uint64_t CapacityNeed::space_milli(const CapacitySample& load) const {
+    // The fullest disk decides. For a while after nodes were added, however, it still holds what it has handed over.
+    const auto& before = history_.before();
+    if (!before || before->have > have_ || load.at - history_.since() > rules_.ample_for)
+        return load.space_milli * have_;
+    const std::uint64_t mean_milli = load.data_bytes * 1000 / std::max<std::uint64_t>(load.disk_bytes, 1);
+    return std::max(load.space_milli * before->have, mean_milli * have_);
+}
+
 std::array<std::uint64_t, resource_count> CapacityNeed::demands(const CapacitySample& load) const {
     // The configured rates are per node, so scale them to a whole machine.
     const auto of_machine = [this](std::uint64_t rate) { return rate * nodes_ / have_; };
@@ -43,8 +51,8 @@ std::array<std::uint64_t, resource_count> CapacityNeed::demands(const CapacitySa
             std::max(share(disk_load_milli(load), rules_.load_milli),
                      share(load.disk_reads, of_machine(rules_.disk_reads))),
             share(load.slowed_milli, rules_.load_milli),
-            share(load.memory_milli, rules_.disk_milli),
-            share(fill_milli(load) * have_, rules_.disk_milli),
+            share(load.memory_milli * have_, rules_.disk_milli),
+            share(space_milli(load), rules_.disk_milli),
             share(load.requests, of_machine(rules_.requests))};
 }
 
@@ -60,8 +68,13 @@ std::uint32_t CapacityNeed::needed(const CapacitySample& load, std::uint64_t tra
     return static_cast<std::uint32_t>(std::min<std::uint64_t>(out, million));
 }
 
+std::uint32_t CapacityNeed::after_growth(const CapacitySample& load) const {
+    const std::uint64_t with_margin = std::ranges::max(demands(load)) * 11 / 10 / million;
+    return std::max(at_target(load), static_cast<std::uint32_t>(std::min(with_margin, million)));
+}
+
 std::uint32_t CapacityNeed::after_removal(const CapacitySample& load) const {
-    const std::uint32_t out = needed(load, margin_milli, margin_milli);
+    const std::uint32_t out = needed(load, traffic_margin_milli, margin_milli);
     if (rules_.disk_reads != 0 || history_.disk_read_limit() != 0) return out;
     // Reads that do not queue now may do so on fewer disks. Those disks suffice if they would be mostly idle, or if
     // they have served the higher rate before.
@@ -86,9 +99,9 @@ std::string CapacityNeed::describe(const CapacitySample& load, NodeResource reso
         case NodeResource::compaction:
             return kit::text("writes delayed by compaction ", load.slowed_milli / have_ / 10, "% of the time");
         case NodeResource::memory:
-            return kit::text("memory ", load.memory_milli / have_ / 10, "% full");
+            return kit::text("memory ", load.memory_milli / 10, "% full");
         case NodeResource::space:
-            return kit::text("data fills ", fill_milli(load) / 10, "% of its space");
+            return kit::text("data fills ", load.space_milli / 10, "% of the fullest disk");
         case NodeResource::requests:
             break;
     }

@@ -18,8 +18,9 @@ public:
 
     /// Returns the number of nodes that keeps `load` within the targets.
     std::uint32_t at_target(const CapacitySample& load) const { return needed(load, 1000, 1000); }
-    /// Returns the number of nodes to grow to. It leaves a margin for the traffic, which is probably still rising.
-    std::uint32_t after_growth(const CapacitySample& load) const { return needed(load, margin_milli, 1000); }
+    /// Returns the number of nodes to grow to. The load is probably still rising, so it adds up to a tenth, but
+    /// never more.
+    std::uint32_t after_growth(const CapacitySample& load) const;
     /// Returns the number of nodes that is known to suffice. It leaves a margin, so that the next rise in load does not
     /// bring removed nodes back.
     std::uint32_t after_removal(const CapacitySample& load) const;
@@ -31,12 +32,12 @@ public:
     std::string use(const CapacitySample& load) const;
 
 private:
-    static constexpr std::uint64_t margin_milli = 800;
-
     /// Returns the nodes that each resource calls for, in millionths, indexed by NodeResource.
     std::array<std::uint64_t, resource_count> demands(const CapacitySample& load) const;
     /// The targets for traffic and for stored data are scaled by the two fractions.
     std::uint32_t needed(const CapacitySample& load, std::uint64_t traffic_milli, std::uint64_t data_milli) const;
+    /// Returns the space that the data needs, in thousandths of a disk.
+    std::uint64_t space_milli(const CapacitySample& load) const;
     /// Returns the sum of the disks' utilisations, as measured or as a share of their known limit.
     std::uint64_t disk_load_milli(const CapacitySample& load) const;
     std::string describe(const CapacitySample& load, NodeResource resource) const;

@@ -37,7 +37,7 @@ CapacitySample sum_nodes(std::span<const SampledNode> nodes, std::uint32_t units
         out.hot_load_milli += fraction(entry->busy_milli) * weight * hot_milli / 1000;
         out.requests += entry->requests;
         out.hot_requests += entry->requests * hot_milli / 1000;
-        out.memory_milli += fraction(use.memory_milli) * weight;
+        out.memory_milli = std::max(out.memory_milli, fraction(use.memory_milli));
         out.disk_reads += use.disk_reads;
         out.disk_load_milli += disks.emplace_back(disk_utilisation(use)) * weight;
         out.disk_active_milli += fraction(use.disk_active_milli) * weight;
@@ -46,10 +46,12 @@ CapacitySample sum_nodes(std::span<const SampledNode> nodes, std::uint32_t units
         out.backlog_percent = std::max<std::uint64_t>(out.backlog_percent, use.backlog_percent);
         if (!entry->reports_free_space()) continue;
         out.data_bytes += entry->data_bytes;
-        out.disk_bytes += entry->data_bytes + node.disk_free_bytes;
+        const std::uint64_t disk_bytes = entry->data_bytes + node.disk_free_bytes;
+        out.disk_bytes += disk_bytes;
+        out.space_milli = std::max(out.space_milli, entry->data_bytes * 1000 / std::max<std::uint64_t>(disk_bytes, 1));
     }
-    for (std::uint64_t* sum : {&out.load_milli, &out.hot_load_milli, &out.memory_milli, &out.disk_load_milli,
-                               &out.disk_active_milli, &out.slowed_milli})
+    for (std::uint64_t* sum :
+         {&out.load_milli, &out.hot_load_milli, &out.disk_load_milli, &out.disk_active_milli, &out.slowed_milli})
         *sum = *sum * units / std::max<std::uint64_t>(capacity, 1);
     std::ranges::sort(disks);
     if (!disks.empty()) out.median_disk_milli = disks[(disks.size() - 1) / 2];

@@ -54,6 +54,7 @@ bool CapacityWatch::has_datacentres() const {
 void CapacityWatch::pump(const port::Turn& turn) {
     if (turn.now.steady < look_at_) return;
     if (turn.now.steady - noted_at_ >= note_.lasts) note_.sentences.clear();
+    if (rules_end_ <= turn.now.steady) rules_ = {};
     const Ring& ring = agreed().ring;
     look_at_ = turn.now.steady + (ring.members.empty() ? seconds(1) : CapacityHistory::pause);
     if (ring.members.empty()) return;
@@ -65,7 +66,7 @@ void CapacityWatch::pump(const port::Turn& turn) {
     for (const std::string& datacentre : have)
         watched_[datacentre].history.add(sample_of(agreed(), members_, machines, datacentre, turn.now.steady),
                                          units_among(ring.members, machines, datacentre), agreed().move.any());
-    for (const CapacityAdvice& advice : advice({})) log_advice(advice);
+    for (const CapacityAdvice& advice : advice(rules_)) log_advice(advice);
 }
 
 /// Logs the advice only if its state or the cluster's size has changed, because its figures change all the time.
@@ -150,11 +151,16 @@ std::vector<CapacityAdvice> CapacityWatch::advice(const CapacityRules& rules) co
 }
 
 std::vector<CapacityAdvice> CapacityWatch::status() const {
-    std::vector<CapacityAdvice> out = advice({});
+    std::vector<CapacityAdvice> out = advice(rules_);
     for (CapacityAdvice& one : out)
         if (const auto said = note_.sentences.find(one.datacentre); said != note_.sentences.end())
             one.sentence += "; " + said->second;
     return out;
+}
+
+void CapacityWatch::follow(const CapacityRules& rules, Instant until) {
+    rules_ = rules;
+    rules_end_ = until;
 }
 
 Result<void> CapacityWatch::keep(AutoscaleNote note, Instant now) {

@@ -30,7 +30,9 @@ public:
     Instant due() const override { return look_at_; }
     /// Returns the advice for each data centre, or an empty list before the cluster has a ring.
     std::vector<CapacityAdvice> advice(const CapacityRules& rules) const;
-    /// Returns the advice under the default rules, with the autoscaler's note for each data centre appended.
+    /// The rules of the autoscaler if one is running, and otherwise the defaults.
+    const CapacityRules& rules_in_use() const { return rules_; }
+    /// Returns the advice under the rules in use, with the autoscaler's note for each data centre appended.
     std::vector<CapacityAdvice> status() const;
 
     /// Sets the function that says what slow requests waited for, which the advice then mentions.
@@ -39,6 +41,8 @@ public:
     /// Replaces the autoscaler's note. The note is kept only on this node.
     Result<void> keep(AutoscaleNote note, Instant now);
     const AutoscaleNote& note() const { return note_; }
+    /// Uses the autoscaler's rules for the status, the log and the metrics, until `until`.
+    void follow(const CapacityRules& rules, Instant until);
 
 private:
     struct Watched {
@@ -62,6 +66,8 @@ private:
     Instant look_at_{0};
     AutoscaleNote note_;
     Instant noted_at_{0};
+    CapacityRules rules_;
+    Instant rules_end_{0};
 };
 
 }  // namespace ashlar::server

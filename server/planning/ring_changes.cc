@@ -299,9 +299,12 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
             if (auto kept = capacity_.keep(asked.note, turn.now.steady); !kept)
                 return port::refuse(turn, request.ticket, kept.error());
             return send_report(turn, request, status());
+        case Action::targets:
+            capacity_.follow(asked.rules.value_or(CapacityRules{}), turn.now.steady + asked.note.lasts);
+            return send_report(turn, request, status());
         case Action::advice:
             RingReport report = status();
-            report.advice = capacity_.advice(asked.rules);
+            report.advice = capacity_.advice(asked.rules.value_or(capacity_.rules_in_use()));
             return send_report(turn, request, report);
     }
 }

@@ -31,6 +31,8 @@ port::Need need_of(const RingRequest& ring) {
             return {kit::right::operate, "resume rebalancing"};
         case RingRequest::Action::note:
             return {kit::right::operate, "store the autoscaler's status"};
+        case RingRequest::Action::targets:
+            return {kit::right::operate, "store the autoscaler's targets"};
         case RingRequest::Action::cancel:
             break;
     }

@@ -21,9 +21,10 @@ struct RingRequest {
         commit,  ///< Starts a planned change.
         pause,
         resume,
-        cancel,  ///< Moves the partitions back to their earlier replicas.
-        advice,  ///< Reports how many nodes the traffic needs.
-        note,    ///< Stores the autoscaler's note.
+        cancel,   ///< Moves the partitions back to their earlier replicas.
+        advice,   ///< Reports how many nodes the traffic needs.
+        note,     ///< Stores the autoscaler's note.
+        targets,  ///< Makes the node advise by the autoscaler's rules.
     };
     Action action = Action::status;
     // The changes to plan. A node is given by its name or its ID in hex, and a whole machine by kit::machine_word().
@@ -43,8 +44,9 @@ struct RingRequest {
     std::uint32_t imagined_join = 0;
     std::uint32_t imagined_leave = 0;
     std::uint64_t plan = 0;  ///< The ID of the plan to commit.
-    CapacityRules rules;     ///< For Action::advice.
-    AutoscaleNote note;      ///< For Action::note.
+    /// For Action::targets, and for Action::advice, which otherwise follows the rules in use.
+    std::optional<CapacityRules> rules;
+    AutoscaleNote note;  ///< For Action::note. Action::targets reads only `lasts`.
 };
 
 struct ChangeRing {

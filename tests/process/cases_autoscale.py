@@ -90,6 +90,18 @@ class CapacityAdvice(ScalingCluster):
                 daemon, 'ashlar_nodes_wanted{datacentre=""} 3\n', 'ashlar_capacity_advice_info{datacentre="",state="steady"} 1\n'))
 
 
+class TargetsInUse(ScalingCluster):
+    def test_every_member_advises_by_the_targets_of_the_running_autoscaler(self):
+        self.run_autoscale("--max-nodes", "5", "--min-nodes", "5", "--scale-up-after", "5s", "--every", "1")
+        for daemon in self.cluster.daemons:
+            wait_until("the advice in the metrics", lambda daemon=daemon: metrics_have(daemon, 'ashlar_nodes_wanted{datacentre=""} 5\n'))
+        self.admin = "127.0.0.1:%d" % self.cluster.daemons[2].admin_port
+        self.assertIn("scale up from 3 to 5 nodes", self.ashlar("status"))
+        self.assertIn("scale up from 3 to 5 nodes", self.ashlar("cluster", "advice"))
+        for option in "--target-load=60", "--scale-up-after=3m":
+            self.assertEqual(json.loads(self.ashlar("cluster", "advice", "--json", option))["advice"][0]["wanted"], 3)
+
+
 class Autoscale(ScalingCluster):
     def test_a_node_is_added_when_traffic_rises_and_removed_when_it_falls(self):
         script = shlex.quote(SCRIPT)

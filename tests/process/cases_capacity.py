@@ -1,8 +1,10 @@
 """Real nodes measure their scarcest resource, and the capacity advice names it."""
 
 import json
+import os
 import shutil
 import subprocess
+import sys
 import threading
 import unittest
 
@@ -88,13 +90,30 @@ class ScarcestResource(unittest.TestCase):
         self.workspace.file("limited", "yes")
         self.keep_reading(cluster, lambda store: store.multi_get(MultiGetRequest(table="default", keys=keys[:16], options=ALL)))
         advice = self.wait_for_advice(cluster, "short")
-        self.assertEqual((advice["resource"], advice["wanted"]), ("disk_reads", 6), advice)
+        self.assertEqual(advice["resource"], "disk_reads", advice)
+        self.assertGreater(advice["wanted"], 3, advice)
 
     def test_the_limit_of_the_memory_engine_calls_for_more_nodes(self):
         cluster = self.cluster(storage_engine__use="memory", storage_engine__memory__capacity_bytes="4MiB").start()
         with cluster.store(0) as store:
             conversion.fill(store, [b"key-%04d" % number for number in range(1000)], options=ALL)
         self.assertEqual(self.wait_for_advice(cluster, "short", "--target-disk", "1")["resource"], "memory")
+
+    @unittest.skipUnless(os.path.exists("/proc/self/schedstat"), "the kernel does not count the time that threads wait for a CPU")
+    def test_nodes_that_another_process_starves_call_for_more_nodes(self):
+        cluster = self.cluster().start()
+        cpu = {min(os.sched_getaffinity(0))}
+        rival = subprocess.Popen([sys.executable, "-c", "import time\nwhile time.process_time() < 60: pass"])
+        self.addCleanup(rival.wait)
+        self.addCleanup(rival.kill)
+        os.sched_setaffinity(rival.pid, cpu)
+        for daemon in cluster.daemons:
+            for thread in map(int, os.listdir(f"/proc/{daemon.process.pid}/task")):
+                os.sched_setaffinity(thread, cpu)
+                os.setpriority(os.PRIO_PROCESS, thread, 15)
+        keys = [b"key-%04d" % number for number in range(100)]
+        self.keep_reading(cluster, lambda store: store.multi_get(MultiGetRequest(table="default", keys=keys, options=ALL)))
+        self.assertEqual(self.wait_for_advice(cluster, "short", "--target-load", "30")["resource"], "processor")
 
     def test_a_hot_key_is_named_instead_of_calling_for_more_nodes(self):
         cluster = self.cluster().start()

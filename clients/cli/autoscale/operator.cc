@@ -150,6 +150,10 @@ std::optional<Seen> Operator::look() {
         log_line(step.sentence);
         carry_out(step);
     }
+    if (const thrift::ChangeRingRequest* request = targets_.due(seen->epoch, now())) {
+        ask_each(session_, *request);
+        tell_members(session_, *seen, *request);
+    }
     leave_note(machines_.seen());
     return *seen;
 }

@@ -12,6 +12,7 @@
 
 #include "autoscale/machine_commands.h"
 #include "autoscale/next_step.h"
+#include "autoscale/targets_notice.h"
 #include "autoscale/whole_machines.h"
 #include "connection/session.h"
 
@@ -67,6 +68,7 @@ private:
     /// unchanged state is always serialised to the same text.
     const std::pair<std::int64_t, std::int64_t> clocks_;
     MachineCommands commands_;
+    TargetsNotice targets_{wanted_.rules, wanted_.look_every_s};
     bool has_recalled_ = false;
     thrift::AutoscaleNote noted_;  ///< The last note that was sent or loaded.
     std::int64_t note_again_ = 0;

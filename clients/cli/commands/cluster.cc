@@ -293,6 +293,19 @@ void time_option(Verb& verb, const std::string& name, std::int32_t& out, const c
     verb.parsed(name, parse, about).called("TIME");
 }
 
+/// Sets `is_given` if the option appears on the command line.
+void when_given(Verb& verb, Option& option, bool& is_given) {
+    if (std::string* const* text = std::get_if<std::string*>(&option.target))
+        return verb.check([&is_given, text = *text](const Common&) -> std::optional<Failure> {
+            is_given = is_given || !text->empty();
+            return std::nullopt;
+        });
+    option.target = [&is_given, set = std::get<Option::Setter>(option.target)](const std::string& typed) {
+        is_given = true;
+        return set(typed);
+    };
+}
+
 /// Parses option values of the form NODE=VALUE, such as "n3=2".
 std::optional<Failure> finish_pairs(const std::vector<std::string>& typed, const char* option, const char* example,
                                     std::vector<thrift::NodeSetting>& out) {
@@ -413,8 +426,14 @@ void add_cluster(Verb& ashlar) {
 
     Verb& advice = cluster.verb("advice", "Recommend a number of nodes for the current load");
     auto& advised = request_of(advice);
-    advised.__isset.rules = true;
     capacity_options(advice, advised.rules);
+    // Without options, the node advises by the targets of a running autoscaler.
+    bool& has_rules = advice.keep<bool>();
+    for (Option& option : advice.options) when_given(advice, option, has_rules);
+    advice.check([&advised, &has_rules](const Common&) -> std::optional<Failure> {
+        advised.__isset.rules = has_rules;
+        return std::nullopt;
+    });
 }
 
 }  // namespace ashlar::cli

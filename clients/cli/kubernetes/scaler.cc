@@ -44,6 +44,8 @@ bool Scaler::look() {
     // The StatefulSet changes whenever a pod does, so a conflict is routine.
     if (!done && done.failure().reason == "conflict") return true;
     const std::string sentence = done ? step.sentence : step.sentence + ". This failed: " + done.failure().sentence;
+    if (const auto* request = facts->seen ? targets_.due(facts->seen->epoch, now_s()) : nullptr)
+        for (const std::string& pod : running_) (void)nodes_.change_ring(pod, "targets", *request);
     if (facts->seen) leave_note(done ? step.problem : sentence);
     log_line(sentence);
     return done &&

@@ -39,6 +39,7 @@ private:
     Output& out_;
     autoscale::Operator::LogWriter log_;
     ScaleDecision decision_;
+    autoscale::TargetsNotice targets_{wanted_.rules, wanted_.look_every_s};
     std::string peer_;                  ///< The member that responded at the latest poll.
     std::string datacentre_;            ///< The key under which the nodes show a problem.
     std::vector<std::string> running_;  ///< The pods of the members that were up at the latest poll.

@@ -46,7 +46,7 @@ double rate_each(const Layout& layout) {
 
 /// Returns the lowest load of the simulated applications, in units of one node's capacity. It must be well below the
 /// capacity of the initial nodes, or the cluster would not shrink back to them. Nodes are removed only if the remaining
-/// ones would be at most 80% loaded, and speculative reads can add a third to the load.
+/// ones would be at most 90% loaded, and speculative reads can add a third to the load.
 double least_needed(const Layout& layout) {
     return static_cast<double>(layout.founders()) * (layout.founders() == layout.nodes.size() ? 0.3 : 0.5);
 }

@@ -9,32 +9,46 @@ using Group = AdvisedGroup;
 
 TEST(CapacityAdvice, AdvisesAddingANodeOnceTheLoadHasStayedHigh) {
     Group east(4);
+    east.all_busy(450);
     east.pass(seconds(600));
-    expect(east, State::steady, "4 nodes are enough: 40% busy, data fills 10% of its space");
+    expect(east, State::steady, "4 nodes are enough: 45% busy, data fills 10% of the fullest disk");
     east.all_busy(710);
     east.pass(seconds(120));
     EXPECT_EQ(east.advice().state, State::rising) << east.advice().sentence;
     EXPECT_EQ(east.advice().wanted, 4u) << "whoever starts machines by this number would follow each spike";
     east.pass(seconds(240));
+    expect(
+        east, State::rising,
+        "may need to scale up from 4 to 5 nodes: 71% busy for 5 min 45 s (scaling up is advised after 3 min, once the "
+        "average over 15 min is too high as well)");
+    east.pass(seconds(540));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
-    EXPECT_EQ(east.advice().wanted, 6u) << "five nodes would be 57% busy, which leaves no margin";
-    EXPECT_NE(east.advice().sentence.find("scale up from 4 to 6 nodes: 71% busy for "), std::string::npos);
+    EXPECT_EQ(east.advice().wanted, 5u);
+    EXPECT_NE(east.advice().sentence.find("scale up from 4 to 5 nodes: 71% busy, averaged over 15 min. "),
+              std::string::npos);
     EXPECT_NE(east.advice().sentence.find("A new node would receive its data in about 10 min"), std::string::npos)
         << east.advice().sentence;
     east.group.waiting = {"n5"};
     EXPECT_NE(east.advice().sentence.find("n5 is waiting to join: ashlar cluster plan --join n5"), std::string::npos);
 }
 
-/// A new node would need 19 hours to receive its data, so the advice waits until the load has been high for 1.9 hours.
-TEST(CapacityAdvice, WaitsLongerBeforeScalingUpIfANewNodeWouldNeedMuchData) {
-    Group east(4, 2000 * gigabyte);
-    east.disk = 10'000 * gigabyte;
-    east.all_busy(710);
-    east.pass(seconds(6600));
+TEST(CapacityAdvice, ALongWaitAveragesTheLoadOfSeveralHours) {
+    Group east(4);
+    east.rules.short_for = seconds(3600);
+    east.all_busy(800);
+    east.pass(seconds(3 * 3600 + 2400));
     EXPECT_EQ(east.advice().state, State::rising) << east.advice().sentence;
-    east.pass(seconds(300));
+    east.pass(seconds(600));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
-    EXPECT_EQ(east.advice().wanted, 6u);
+}
+
+TEST(CapacityAdvice, WaitsNearlyThreeMinutesForEachGigabyteOnANodeBeforeScalingDown) {
+    Group east(4, 40 * gigabyte);
+    east.all_busy(100);
+    east.pass(seconds(111 * 60));
+    EXPECT_EQ(east.advice().state, State::quiet) << east.advice().sentence;
+    east.pass(seconds(4 * 60));
+    EXPECT_EQ(east.advice().state, State::ample) << east.advice().sentence;
 }
 
 TEST(CapacityAdvice, AShortLoadSpikeDoesNotTriggerScalingUp) {
@@ -187,7 +201,7 @@ TEST(CapacityAdvice, FullDisksTriggerScalingUpAndPreventScalingDown) {
     const server::CapacityAdvice found = east.advice();
     EXPECT_EQ(found.state, State::lacking) << found.sentence;
     EXPECT_EQ(found.wanted, 5u);
-    EXPECT_NE(found.sentence.find("data fills 75% of its space"), std::string::npos) << found.sentence;
+    EXPECT_NE(found.sentence.find("data fills 75% of the fullest disk"), std::string::npos) << found.sentence;
     // These nodes are idle, but none may be removed, because the disks of the other three would be more than 56% full.
     Group west(4, 50 * gigabyte);
     west.all_busy(100);
@@ -265,7 +279,7 @@ TEST(CapacityAdvice, ScalesByTheRequestRateIfATargetIsSet) {
     east.rules.requests = 1000;
     east.requests = 4500;
     east.pass(seconds(900));
-    EXPECT_EQ(east.advice().wanted, 6u);
+    EXPECT_EQ(east.advice().wanted, 5u);
     EXPECT_NE(east.advice().sentence.find("1500 req/s per node"), std::string::npos) << east.advice().sentence;
 }
 
@@ -275,14 +289,14 @@ TEST(CapacityAdvice, ALargeClusterKeepsScalingUpAsItsRequestRateGrows) {
     Group east(14);
     east.all_busy(620);
     east.pass(seconds(900));
-    ASSERT_EQ(east.advice().wanted, 19u);
+    ASSERT_EQ(east.advice().wanted, 15u);
     east.add();
     // With these figures, each request costs 5% more CPU time than before the node was added.
     east.requests = 10'300;
     east.all_busy(625);
     east.pass(seconds(900));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
-    EXPECT_EQ(east.advice().wanted, 20u);
+    EXPECT_EQ(east.advice().wanted, 17u);
 }
 
 TEST(CapacityAdvice, WithATargetRequestRateAdvisesMoreNodesEvenIfTheLastDidNotLowerUtilisation) {
@@ -291,7 +305,7 @@ TEST(CapacityAdvice, WithATargetRequestRateAdvisesMoreNodesEvenIfTheLastDidNotLo
     east.rules.requests = 1000;
     east.requests = 3500;
     east.pass(seconds(900));
-    ASSERT_EQ(east.advice().wanted, 5u);
+    ASSERT_EQ(east.advice().wanted, 4u);
     east.add().busy_milli = 100;
     east.requests = 3800;
     east.pass(seconds(60));
@@ -299,7 +313,7 @@ TEST(CapacityAdvice, WithATargetRequestRateAdvisesMoreNodesEvenIfTheLastDidNotLo
     // The new node has not relieved the others, as happens if all nodes run on one machine.
     east.pass(seconds(900));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
-    EXPECT_EQ(east.advice().wanted, 6u);
+    EXPECT_EQ(east.advice().wanted, 5u);
 }
 
 /// The margin between the two directions keeps the size constant while the load swings by 20% below the target.

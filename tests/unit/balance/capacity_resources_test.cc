@@ -6,6 +6,8 @@ namespace {
 
 using server::NodeResource;
 
+constexpr Duration quarter_hour = seconds(900);
+
 constexpr Duration hours(std::int64_t count) {
     return seconds(count * 3600);
 }
@@ -31,8 +33,8 @@ void resize(AdvisedGroup& east, std::size_t count) {
 TEST(ScarcestResource, SaturatedDisksAddNodesAlthoughTheProcessorsAreIdle) {
     AdvisedGroup east = idle_nodes(3);
     east.read(3000, 980, 980);
-    east.pass(seconds(200));
-    expect_size(east, AdviceState::lacking, 6);
+    east.pass(quarter_hour);
+    expect_size(east, AdviceState::lacking, 5);
     EXPECT_EQ(east.advice().resource, NodeResource::disk_reads);
     EXPECT_NE(east.advice().sentence.find("disks 100% utilised at 3000 reads/s per node"), std::string::npos)
         << east.advice().sentence;
@@ -53,8 +55,8 @@ TEST(ScarcestResource, TheLimitOfAVolumeIsRememberedAcrossRingChangesUntilItIsEx
     east.pass(hours(2));
     expect_size(east, AdviceState::steady, 6);
     east.read(2100, 780, 0);
-    east.pass(seconds(240));
-    expect_size(east, AdviceState::lacking, 9);
+    east.pass(quarter_hour);
+    expect_size(east, AdviceState::lacking, 7);
     east.rules.disk_reads = 2400;
     expect_size(east, AdviceState::steady, 6);
     east.rules.disk_reads = 0;
@@ -78,8 +80,8 @@ TEST(ScarcestResource, ATargetForDiskReadsAddsNodesBeforeTheDisksAreSaturated) {
     AdvisedGroup east = idle_nodes(3);
     east.rules.disk_reads = 1800;
     east.read(2100, 780, 0);
-    east.pass(seconds(200));
-    expect_size(east, AdviceState::lacking, 5);
+    east.pass(quarter_hour);
+    expect_size(east, AdviceState::lacking, 4);
 }
 
 TEST(ScarcestResource, IdleProcessorsAreNoEvidenceThatFewerDisksWouldSuffice) {
@@ -116,11 +118,12 @@ TEST(ScarcestResource, DelayedWritesAddNodesAndABacklogPreventsShrinking) {
     AdvisedGroup east = idle_nodes(4);
     east.resources.backlog_percent = 60;
     east.pass(hours(2));
-    expect(east, AdviceState::steady,
-           "4 nodes are kept, because a node has a compaction backlog of 60%: 5% busy, data fills 1% of its space");
+    expect(
+        east, AdviceState::steady,
+        "4 nodes are kept, because a node has a compaction backlog of 60%: 5% busy, data fills 1% of the fullest disk");
     east.resources.slowdown_percent = 20;
-    east.pass(seconds(240));
-    expect_size(east, AdviceState::lacking, 8);
+    east.pass(quarter_hour);
+    expect_size(east, AdviceState::lacking, 7);
     EXPECT_EQ(east.advice().resource, NodeResource::compaction);
 }
 
@@ -134,6 +137,27 @@ TEST(ScarcestResource, TheLimitOfAnEngineInMemoryCountsLikeDiskSpace) {
     east.pass(seconds(240));
     expect_size(east, AdviceState::lacking, 5);
     EXPECT_EQ(east.advice().resource, NodeResource::memory);
+}
+
+TEST(ScarcestResource, TheFullestDiskDecidesInBothDirections) {
+    AdvisedGroup east = idle_nodes(4);
+    east.at(2).data_bytes = 79 * gigabyte;
+    east.pass(seconds(200));
+    expect_size(east, AdviceState::lacking, 5);
+    EXPECT_NE(east.advice().sentence.find("data fills 79% of the fullest disk"), std::string::npos);
+    east.at(2).data_bytes = 50 * gigabyte;
+    east.pass(hours(3));
+    expect_size(east, AdviceState::steady, 4);
+}
+
+TEST(ScarcestResource, ADiskGetsTimeToFreeWhatItHasHandedOver) {
+    AdvisedGroup east = idle_nodes(4);
+    east.at(2).data_bytes = 79 * gigabyte;
+    east.pass(seconds(200));
+    resize(east, 5);
+    EXPECT_EQ(east.most_wanted_in(seconds(1500)), 5u);
+    east.pass(seconds(600));
+    expect_size(east, AdviceState::lacking, 6);
 }
 
 TEST(ScarcestResource, AnImpairedNodePreventsShrinking) {
@@ -186,12 +210,49 @@ TEST(ScalingRules, ASpikeOfTwoMinutesAddsNoNodeButRepeatedBurstsDo) {
         return std::max(during, east.most_wanted_in(seconds(180)));
     };
     east.all_busy(595);
-    east.pass(seconds(900));
+    east.pass(quarter_hour);
     EXPECT_EQ(burst(595), 3u);
-    east.pass(seconds(900));
-    EXPECT_EQ(burst(100), 3u);
-    EXPECT_EQ(burst(100), 6u);
-    // The advice must outlast a pause, or the machines would not be added when they have started.
+    EXPECT_EQ(burst(500), 4u);
+    east.all_busy(100);
+    east.pass(quarter_hour);
+    for (int i = 0; i < 12; ++i) EXPECT_EQ(burst(100), 3u) << "the average is only 46%";
+}
+
+TEST(ScalingRules, ABurstThatIsOverCountsOnlyIfAMachineCouldHaveStartedInTime) {
+    for (const auto& [minutes, wanted] : {std::pair(6, 3u), std::pair(9, 5u)}) {
+        AdvisedGroup east(3, gigabyte);
+        east.all_busy(550);
+        east.pass(quarter_hour);
+        east.all_busy(1000);
+        east.pass(seconds(60 * minutes));
+        EXPECT_EQ(east.advice().state, AdviceState::lacking);
+        east.all_busy(550);
+        east.pass(seconds(120));
+        EXPECT_EQ(east.advice().wanted, wanted) << east.advice().sentence;
+    }
+}
+
+TEST(ScalingRules, GrowthAddsATenthAtMost) {
+    for (const auto& [busy_milli, wanted] : {std::pair(720u, 13u), std::pair(1000u, 18u)}) {
+        AdvisedGroup east(10, gigabyte);
+        east.all_busy(busy_milli);
+        EXPECT_EQ(east.most_wanted_in(hours(1)), wanted);
+    }
+}
+
+TEST(ScalingRules, TheWorkOfRebalancingIsNotTakenForTraffic) {
+    AdvisedGroup east(4, gigabyte);
+    east.all_busy(620);
+    east.pass(quarter_hour);
+    resize(east, 5);
+    east.group.moves = true;
+    east.all_busy(1000);
+    east.pass(quarter_hour);
+    east.group.moves = false;
+    east.all_busy(610);
+    east.requests = 12'300;
+    EXPECT_EQ(east.most_wanted_in(seconds(600)), 5u);
+    east.pass(seconds(360));
     expect_size(east, AdviceState::lacking, 6);
 }
 
@@ -215,23 +276,26 @@ TEST(ScalingRules, ARemovalThatHurtIsUndoneAndNotRepeatedUntilTheTrafficFalls) {
     expect_size(east, AdviceState::ample, 6);
 }
 
-TEST(ScalingRules, NodesAreKeptForAPeakThatReturnedSoonAfterTheirRemoval) {
-    AdvisedGroup east = idle_nodes(3);
-    const auto follow_peak = [&east](Duration until_next) {
-        resize(east, 6);
-        east.pass(seconds(2100));
-        expect_size(east, AdviceState::ample, 5);
-        resize(east, 5);
-        east.pass(until_next - seconds(2100));
-    };
-    east.pass(hours(1));
-    follow_peak(hours(24));
-    follow_peak(hours(1));
-    resize(east, 6);
-    east.pass(hours(1));
-    expect_size(east, AdviceState::quiet, 6);
-    east.pass(seconds(1200));
-    expect_size(east, AdviceState::ample, 5);
+TEST(ScalingRules, NodesAreKeptOnceTheDaysBudgetOfMovedDataIsSpent) {
+    AdvisedGroup east = idle_nodes(4);
+    // Each change moves a quarter of a copy, and the budget must cover the way back too.
+    for (int removals = 0; removals < 5; ++removals) {
+        east.pass(hours(1));
+        expect_size(east, AdviceState::ample, 3);
+        resize(east, 3);
+        east.pass(seconds(60));
+        resize(east, 4);
+    }
+    east.pass(hours(18));
+    expect(east, AdviceState::steady,
+           "4 nodes are kept, because scaling has moved much data in the last 24 h: 5% busy, data fills 1% of the "
+           "fullest disk");
+    AdvisedGroup busy = east;
+    busy.all_busy(700);
+    busy.pass(quarter_hour);
+    expect_size(busy, AdviceState::lacking, 5);
+    east.pass(hours(3));
+    expect_size(east, AdviceState::ample, 3);
 }
 
 TEST(ScalingRules, SlowRequestsOnDisksThatHaveJustBecomeBusyAreNoReasonAgainstMoreNodes) {
@@ -257,7 +321,7 @@ TEST(ScalingRules, UnevenRacksAreFilledBeforeAnotherRoundIsAdded) {
     AdvisedGroup east(5, gigabyte);
     for (std::size_t i = 0; i < 5; ++i) east.group.nodes[i].rack = "r" + std::to_string(i / 2);
     east.all_busy(620);
-    east.pass(seconds(600));
+    east.pass(quarter_hour);
     expect_size(east, AdviceState::lacking, 6);
 }
 
@@ -275,8 +339,8 @@ TEST(ScalingRules, MachinesAreRequestedWhileANodeIsDownUnlessMostAreUnreachable)
     AdvisedGroup east(5, gigabyte);
     east.all_busy(900);
     east.at(2).is_down = true;
-    east.pass(seconds(240));
-    expect_size(east, AdviceState::blocked, 8);
+    east.pass(quarter_hour);
+    expect_size(east, AdviceState::blocked, 6);
     east.at(3).is_down = east.at(4).is_down = true;
     expect_size(east, AdviceState::blocked, 5);
 }
@@ -285,7 +349,7 @@ TEST(ScalingRules, WithARackForEachReplicaEveryRackGainsOrLosesANode) {
     AdvisedGroup east(6, gigabyte);
     for (std::size_t i = 0; i < 6; ++i) east.group.nodes[i].rack = "r" + std::to_string(i / 2);
     east.all_busy(610);
-    east.pass(seconds(600));
+    east.pass(quarter_hour);
     expect_size(east, AdviceState::lacking, 9);
     EXPECT_EQ(east.advice().step, 3u);
     east.all_busy(300);

@@ -37,8 +37,8 @@ TEST(MachineAdvice, AdvisesAddingWholeMachines) {
     three.group.waiting = {"machine:m4"};
     const server::CapacityAdvice advice = three.after_an_hour(700);
     EXPECT_TRUE(advice.counts_machines);
-    EXPECT_EQ(std::pair(advice.have, advice.wanted), std::pair(3u, 5u));
-    EXPECT_TRUE(advice.sentence.starts_with("scale up from 3 to 5 machines: 70% busy")) << advice.sentence;
+    EXPECT_EQ(std::pair(advice.have, advice.wanted), std::pair(3u, 4u));
+    EXPECT_TRUE(advice.sentence.starts_with("scale up from 3 to 4 machines: 70% busy")) << advice.sentence;
     EXPECT_TRUE(advice.sentence.ends_with("ashlar cluster plan --join machine:m4")) << advice.sentence;
 }
 
@@ -47,7 +47,7 @@ TEST(MachineAdvice, TheTargetRequestRateAppliesPerNodeAndNotPerMachine) {
     three.rules.requests = 1000;
     EXPECT_EQ(three.after_an_hour(100, 12'000).wanted, 3u);
     const server::CapacityAdvice advice = three.after_an_hour(100, 18'000);
-    EXPECT_EQ(advice.wanted, 6u);
+    EXPECT_EQ(advice.wanted, 5u);
     EXPECT_NE(advice.sentence.find("1500 req/s per node"), std::string::npos) << advice.sentence;
 }
 

@@ -228,6 +228,23 @@ TEST_F(RingChangesTest, TheAutoscalersStatusMessageExpiresButItsSavedStateIsKept
     EXPECT_EQ(ask(status).ring->note.memory, "a memory");
 }
 
+TEST_F(RingChangesTest, TheAdviceFollowsTheAutoscalersTargetsUntilTheyExpire) {
+    server::RingRequest targets, advice;
+    targets.action = Action::targets;
+    targets.rules = server::CapacityRules{.least = 5, .short_for = seconds(10)};
+    targets.note.lasts = seconds(60);
+    ASSERT_TRUE(ask(targets).ring);
+    cluster_.run(seconds(30));
+    advice.action = Action::advice;
+    const std::uint32_t have = ask(advice).ring->advice.at(0).have;
+    EXPECT_EQ(ask(advice).ring->advice.at(0).wanted, 5u);
+    advice.rules.emplace();
+    EXPECT_EQ(ask(advice).ring->advice.at(0).wanted, have) << "the caller's own targets come first";
+    advice.rules.reset();
+    cluster_.run(seconds(40));
+    EXPECT_EQ(ask(advice).ring->advice.at(0).wanted, have) << "that autoscaler has ended";
+}
+
 TEST_F(RingChangesTest, APlanCannotBeCommittedTwiceOrWhenOutdated) {
     server::RingRequest request = plan();
     request.leave = {"node 2"};
