@@ -10,15 +10,14 @@ namespace {
 
 using State = Machine::State;
 
-constexpr std::int64_t machine_start_s = 300;
-constexpr double moved_bytes_a_second = 30e6;
 constexpr double capacity_while_moving = 0.9;
 
 }  // namespace
 
-ModelCluster::ModelCluster(const Model& model, std::int32_t nodes) : model_(model) {
+ModelCluster::ModelCluster(const Model& model, std::int32_t nodes, std::int32_t first_number) : model_(model) {
     for (std::int32_t i = 0; i < nodes; ++i)
-        machines_.push_back({"node-" + std::to_string(i + 1), "r" + std::to_string(i % model.racks), State::member});
+        machines_.push_back(
+            {"node-" + std::to_string(i + first_number), "r" + std::to_string(i % model.racks), State::member});
 }
 
 std::vector<std::string> ModelCluster::names(State state) const {
@@ -49,7 +48,7 @@ void ModelCluster::pass(std::int64_t seconds, double load) {
     machine_seconds_ += time * static_cast<double>(machines_.size());
     if (load > capacity) overloaded_seconds_ += time;
     const auto moving_s = static_cast<double>(std::clamp<std::int64_t>(moves_until_ - now_, 0, seconds));
-    moved_bytes_ += moving_s * moved_bytes_a_second * static_cast<double>(moving_nodes_);
+    moved_bytes_ += moving_s * model_.moved_bytes_a_second * static_cast<double>(moving_nodes_);
 
     const bool did_move = moves();
     now_ += seconds;
@@ -63,7 +62,7 @@ void ModelCluster::pass(std::int64_t seconds, double load) {
 
 void ModelCluster::request(const std::string& name, const std::string& rack) {
     if (std::ranges::count(machines_, name, &Machine::name) == 0)
-        machines_.push_back({name, rack, State::starting, now_ + machine_start_s});
+        machines_.push_back({name, rack, State::starting, now_ + model_.machine_start_s});
 }
 
 void ModelCluster::release(const std::string& name) {
@@ -83,7 +82,8 @@ void ModelCluster::move(const std::vector<std::string>& names, State from, State
     const auto nodes = static_cast<double>(std::ranges::count_if(machines_, &Machine::is_in_ring));
     moving_nodes_ = names.size();
     moves_since_ = now_;
-    moves_until_ = now_ + std::max<std::int64_t>(std::llround(model_.data_bytes / nodes / moved_bytes_a_second), 1);
+    moves_until_ =
+        now_ + std::max<std::int64_t>(std::llround(model_.data_bytes / nodes / model_.moved_bytes_a_second), 1);
     ++epoch_;
 }
 

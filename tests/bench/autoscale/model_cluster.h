@@ -1,7 +1,7 @@
 // A model of a cluster's machines, data and capacity, on which scaling policies run in virtual time.
 //
-// Load is measured in nodes: a load of 1 keeps one node fully busy. A machine starts in five minutes. Each joining or
-// leaving node moves 30 MB/s, which costs the cluster a tenth of its capacity, and a new node helps only afterwards.
+// Load is measured in nodes: a load of 1 keeps one node fully busy. Each joining or leaving node moves data at a
+// fixed rate, which costs the cluster a tenth of its capacity, and a new node helps only afterwards.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +16,9 @@ struct Model {
     std::int32_t max_nodes = 24;
     std::int32_t racks = 1;
     bool is_disk_bound = false;  ///< The bottleneck is a volume with a provisioned read rate instead of the processor.
+    double moved_bytes_a_second = 60e6;  ///< For each joining or leaving node.
+    std::int64_t machine_start_s = 300;
 };
-
-/// The utilisation that every policy aims for.
-inline constexpr double target_utilisation = 0.6;
 
 struct Machine {
     enum class State : std::uint8_t { starting, waiting, joining, member, leaving, left };
@@ -34,7 +33,8 @@ struct Machine {
 
 class ModelCluster {
 public:
-    ModelCluster(const Model& model, std::int32_t nodes);
+    /// The first `nodes` members are named node-N, counting from `first_number`.
+    ModelCluster(const Model& model, std::int32_t nodes, std::int32_t first_number);
 
     /// Advances the time by `seconds`, during which clients offer `load`.
     void pass(std::int64_t seconds, double load);

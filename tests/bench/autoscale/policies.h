@@ -10,8 +10,7 @@ namespace ashlar::bench {
 /// The real capacity history, advice and autoscaler with their default rules.
 std::unique_ptr<Policy> ashlar_policy(const Model& model);
 
-/// The default algorithm of Kubernetes' HorizontalPodAutoscaler. It is given Ashlar's safe moves, which the real one
-/// lacks: a node joins or leaves in a rebalancing, and its machine is released only afterwards.
-std::unique_ptr<Policy> hpa_policy();
+/// The same advice, with the decisions that the Helm chart's autoscaler makes.
+std::unique_ptr<Policy> chart_policy(const Model& model);
 
 }  // namespace ashlar::bench

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Replays a traffic trace in virtual time through the real capacity advice and autoscaler, beside a static cluster and a model of Kubernetes'
-default algorithm. The trace is a CSV file whose rows hold a minute and its number of requests."""
+"""Replays a traffic trace in virtual time through the real capacity advice and autoscaler, beside a static cluster. The trace is a CSV file
+whose rows hold a minute and its number of requests. traces.py generates such files, and survey.py replays many of them."""
 
 import argparse
 import concurrent.futures
@@ -17,7 +17,7 @@ import line_chart
 
 TARGET = 0.6
 MINUTES_MOST = 366 * 1440
-POLICIES = {"ashlar": "Ashlar", "hpa": "Kubernetes' algorithm", "static": "Static"}
+POLICIES = {"ashlar": "Ashlar", "chart": "Ashlar's Helm chart", "static": "Static"}
 
 
 class Model(NamedTuple):
@@ -26,6 +26,8 @@ class Model(NamedTuple):
     peak_nodes: int = 12  # The size that the busiest quarter of an hour needs.
     racks: int = 1
     bottleneck: str = "processor"
+    move_mb_s: float = 60  # The rate of each joining or leaving node.
+    machine_start_s: int = 300
 
 
 class Score(NamedTuple):
@@ -83,7 +85,8 @@ def replay(program: pathlib.Path, policy: str, loads: list[float], model: Model)
     first = max(model.peak_nodes, model.min_nodes) if policy == "static" else ideal_size(sum(loads[:15]) / 15, model)
     if model.racks == 3:
         first = math.ceil(first / 3) * 3
-    words = [policy, first, model.min_nodes, max(2 * model.peak_nodes, model.min_nodes), model.data_gb * 1e9, model.racks, model.bottleneck]
+    words = [policy, first, model.min_nodes, max(2 * model.peak_nodes, model.min_nodes), model.data_gb * 1e9, model.racks, model.bottleneck,
+             model.move_mb_s * 1e6, model.machine_start_s]
     output = subprocess.run([program, *map(str, words)], input="\n".join(map(repr, loads)), stdout=subprocess.PIPE, text=True, check=True).stdout
     *minutes, (machine_s, overloaded_s, moved_bytes) = [[int(word) for word in line.split()] for line in output.splitlines()]
     days = len(loads) / 1440
@@ -91,17 +94,17 @@ def replay(program: pathlib.Path, policy: str, loads: list[float], model: Model)
     return Replay(score, [minute[0] for minute in minutes], [minute[1] for minute in minutes])
 
 
-def draw(loads: list[float], replays: dict[str, Replay]) -> str:
-    """Draws the nodes that the load needs beside those that each policy had. Each point averages enough minutes to keep the picture small."""
+def draw(loads: list[float], nodes: dict[str, list[int]]) -> str:
+    """Draws the nodes that the load needs beside those that served it, in a panel for each title. Each point averages several minutes."""
     width = math.ceil(len(loads) / 700)
 
     def line(values: list[float] | list[int]) -> list[tuple[float, float]]:
         return [(at / 1440, sum(values[at:at + width]) / len(values[at:at + width])) for at in range(0, len(values), width)]
 
     load = line([value / TARGET for value in loads])
-    nodes = {name: line(replays[name].nodes) for name in ("ashlar", "hpa")}
-    highest = max(count for points in nodes.values() for _, count in points)
-    return line_chart.chart("days", [line_chart.Panel(POLICIES[name], {"load (in nodes at 60%)": load, "serving nodes": nodes[name]}, highest) for name in nodes])
+    served = {title: line(counts) for title, counts in nodes.items()}
+    highest = max(count for points in served.values() for _, count in points)
+    return line_chart.chart("days", [line_chart.Panel(title, {"load (in nodes at 60%)": load, "serving nodes": served[title]}, highest) for title in served])
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -114,14 +117,18 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--peak-nodes", type=int, default=usual.peak_nodes, help="the nodes that the busiest quarter of an hour needs (default: 12)")
     parser.add_argument("--racks", type=int, choices=(1, 3), default=usual.racks, help="with 3, every rack holds a full copy (default: 1)")
     parser.add_argument("--bottleneck", choices=("processor", "disk"), default=usual.bottleneck,
-                        help="`disk` is a volume with a provisioned read rate, whose true utilisation only the other policies are told")
-    parser.add_argument("--chart", type=pathlib.Path, help="the SVG file for the first --data-gb (default: autoscale.svg in the build directory)")
+                        help="`disk` is a volume with a provisioned read rate, which gives no warning before its limit")
+    parser.add_argument("--move-mb-s", type=float, default=usual.move_mb_s, help="the MB/s that a joining or leaving node moves (default: %(default)s)")
+    parser.add_argument("--machine-start-s", type=int, default=usual.machine_start_s, help="the seconds that a machine takes to start (default: %(default)s)")
+    parser.add_argument("--chart", type=pathlib.Path, help="the SVG file (default: autoscale.svg in the build directory)")
     parser.add_argument("--json", action="store_true", help="print one JSON document")
     parser.add_argument("--quick", action="store_true", help="replay only the first three days")
     options = parser.parse_args()
     options.data_gb = options.data_gb or [60.0, 600.0]
     if not (3 <= options.min_nodes <= 100 and 3 <= options.peak_nodes <= 100 and all(0.001 <= size <= 1e6 for size in options.data_gb)):
         parser.error("--min-nodes and --peak-nodes must be from 3 to 100, and --data-gb from 0.001 to a million")
+    if not (1 <= options.move_mb_s <= 1e5 and 0 <= options.machine_start_s <= 600):
+        parser.error("--move-mb-s must be from 1 to 100,000, and --machine-start-s from 0 to 600")
     return options
 
 
@@ -129,13 +136,14 @@ def main() -> int:
     options = parse_arguments()
     program = options.build / "tests/bench/autoscale/bench-autoscale"
     picture = options.chart or options.build / "autoscale.svg"
-    models = [Model(size, options.min_nodes, options.peak_nodes, options.racks, options.bottleneck) for size in options.data_gb]
+    models = [Model(size, options.min_nodes, options.peak_nodes, options.racks, options.bottleneck, options.move_mb_s, options.machine_start_s)
+              for size in options.data_gb]
     try:
         loads = scaled(read_trace(options.trace), models[0])[:3 * 1440 if options.quick else None]
         with concurrent.futures.ThreadPoolExecutor() as pool:
             runs = {model: {name: pool.submit(replay, program, name, loads, model) for name in POLICIES} for model in models}
         results = {model: {name: run.result() for name, run in by_policy.items()} for model, by_policy in runs.items()}
-        picture.write_text(draw(loads, results[models[0]]), encoding="utf-8")
+        picture.write_text(draw(loads, {f"{model.data_gb:g} GB": results[model]["ashlar"].nodes for model in models}), encoding="utf-8")
     except (OSError, ValueError, csv.Error, subprocess.CalledProcessError) as error:
         print(f"tools/bench autoscale: cannot replay {options.trace}: {error}", file=sys.stderr)
         return 2
