@@ -14,7 +14,7 @@ from cases_disk import mount, unmount
 from cases_evidence import hanging_disk
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
-from harness import PATIENCE_S, SANITIZER, Cli, Workspace, wait_until
+from harness import BUILD, PATIENCE_S, SANITIZER, Cli, Workspace, clean_environment, command_of, wait_until
 from monitoring import RULES, Prometheus, need_prometheus, of_dashboard
 
 ALL = RequestOptions(consistency=Consistency(level=constants.LEVEL_ALL), timeout_ms=1000)
@@ -99,6 +99,33 @@ class ClusterAlerts(Failing):
         cluster.kill(3)
         prometheus.wait_firing("AshlarReadsDegraded")
         self.assertNotIn("AshlarRequestsRefused", prometheus.firing())
+
+
+class AutoscalerAlerts(Failing):
+    def test_every_member_and_an_alert_say_why_the_cluster_cannot_grow_until_it_no_longer_has_to(self):
+        cluster = Cluster(self.workspace, 3, partitioner__equal_partitions__partitions=16, **QUICK).start()
+        first, _, last = cluster.daemons
+        prometheus = self.watch(last)
+
+        @contextlib.contextmanager
+        def autoscaler(least):
+            with subprocess.Popen([command_of(BUILD), "--admin", first.admin_endpoint, "cluster", "autoscale", "--every=1", "--max-nodes=6",
+                                   "--min-nodes=%d" % least, "--scale-up-after=2s", "--machine-time=0s"],
+                                  stdout=subprocess.DEVNULL, env=clean_environment()) as process:
+                try:
+                    yield
+                finally:
+                    process.terminate()
+
+        why = "cannot add nodes, because no node is waiting to join"
+        with autoscaler(4):
+            wait_until("the reason", lambda: why in Cli(last)("status").stdout.decode())
+            self.assertIn(why, "".join(Cli(last).json("status")[1]["advice"]))
+            prometheus.wait_firing("AshlarCannotGrow")
+            self.assertIn(why, json.dumps(prometheus.api("alerts")))
+        with autoscaler(3):
+            wait_until("the reason to go", lambda: why not in Cli(last)("status").stdout.decode())
+            wait_until("the alert to end", lambda: "AshlarCannotGrow" not in prometheus.firing())
 
 
 class NodeAlerts(Failing):
