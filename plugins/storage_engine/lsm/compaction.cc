@@ -33,7 +33,7 @@ bool Compaction::may_fill(std::uint32_t in_level, const TableFacts& file) const 
     return begins_before_end && ends_after_beginning;
 }
 
-std::vector<TablePtr> overlapping(const std::vector<TablePtr>& level, std::span<const TablePtr> upper) {
+std::vector<TablePtr> overlapping(const Level& level, std::span<const TablePtr> upper) {
     std::vector<const TablePtr*> found;
     for (const TablePtr& file : upper) {
         const auto near = files_between(level, file->facts().first, file->facts().last);
@@ -57,8 +57,15 @@ std::optional<Compaction> CompactionPlanner::in_place(std::uint32_t level, const
     return if_it_fits(alone, gain_bytes);
 }
 
+std::optional<Compaction> CompactionPlanner::split(std::uint32_t level, const TablePtr& file, Position cut) {
+    Compaction alone{Compaction::Kind::merge, level, level, {file}};
+    alone.made = file->facts().made;
+    alone.cut = cut;
+    return if_it_fits(std::move(alone));
+}
+
 std::optional<Compaction> CompactionPlanner::level_0() {
-    std::vector<TablePtr> upper = version_.levels[0];
+    std::vector<TablePtr> upper(version_.levels[0].begin(), version_.levels[0].end());
     std::erase_if(upper, [](const TablePtr& file) { return file->damaged(); });
     // If there is no room for all of level 0, its oldest files go first.
     for (; !upper.empty(); upper.resize(upper.size() / 2))
@@ -104,7 +111,7 @@ std::optional<Compaction> CompactionPlanner::towards_older(std::uint32_t level, 
 
 /// If an input has been replaced meanwhile, the compaction starts over, which is safe because merging is idempotent.
 std::optional<Compaction> CompactionPlanner::part_after(const Compaction& done) {
-    const std::vector<TablePtr>& level = version_.levels[done.level];
+    const Level& level = version_.levels[done.level];
     for (const TablePtr& file : done.upper)
         if (std::ranges::find(level, file) == level.end()) return {};
     Compaction rest = done;
@@ -114,7 +121,7 @@ std::optional<Compaction> CompactionPlanner::part_after(const Compaction& done) 
 }
 
 std::optional<Compaction> CompactionPlanner::merge(Compaction wanted) {
-    const std::vector<TablePtr>& level = version_.levels[wanted.output_level];
+    const Level& level = version_.levels[wanted.output_level];
     wanted.lower = overlapping(level, wanted.upper);
     std::erase_if(wanted.lower, [&](const TablePtr& file) { return file->facts().last.position() < wanted.from; });
     // A part must cover each file that it replaces.

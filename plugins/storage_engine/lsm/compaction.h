@@ -33,6 +33,8 @@ struct Compaction {
     bool reclaims = false;
     /// The bytes that a rewrite in place was chosen to free, or 0.
     std::uint64_t expected_gain = 0;
+    /// Where a file is split in order to make room for a bulk load.
+    std::optional<Position> cut = {};
 
     /// Whether `upper` stays in its level, because later parts still need it.
     bool keeps_upper() const { return to != last_position; }
@@ -44,7 +46,7 @@ struct Compaction {
 };
 
 /// Returns the files of a sorted level into whose ranges the entries of `upper` reach.
-std::vector<TablePtr> overlapping(const std::vector<TablePtr>& level, std::span<const TablePtr> upper);
+std::vector<TablePtr> overlapping(const Level& level, std::span<const TablePtr> upper);
 
 /// Each method returns nothing if an input is damaged, or if the output may not fit into `room_bytes`.
 class CompactionPlanner {
@@ -57,6 +59,8 @@ public:
 
     /// Rewrites a file within its level. `gain_bytes` will certainly be freed, apart from what is hidden.
     std::optional<Compaction> in_place(std::uint32_t level, const TablePtr& file, std::uint64_t gain_bytes = 0);
+    /// Rewrites a file within its level, as the parts before and after a position.
+    std::optional<Compaction> split(std::uint32_t level, const TablePtr& file, Position cut);
     /// Merges level 0 into level 1.
     std::optional<Compaction> level_0();
     /// Merges a file of a sorted level into the next one.

@@ -11,10 +11,34 @@ namespace {
 constexpr std::uint64_t slowing_percent = 50;
 /// While loads arrive, the level above the last one may grow to this multiple of its capacity. Writes slow down at 4.
 constexpr double load_while_loading = 3;
+/// All files are surveyed so rarely that each pick pays for about this many of them, but at least once a minute.
+constexpr std::size_t files_per_pick = 128;
+constexpr Duration survey_every = seconds(60);
+constexpr std::size_t files_per_sample = 64;
+
+std::optional<Compaction> set_aside(const Version& version) {
+    const std::span<const Level> levels = version.troubled_levels();
+    for (std::uint32_t level = 1; level < levels.size(); ++level)
+        for (const TablePtr& table : levels[level])
+            if (table->damaged()) return Compaction{Compaction::Kind::move, level, 0, {table}};
+    return {};
+}
+
+/// Before all that only saves room: until then a start may find the file unreadable.
+std::optional<Compaction> by_wear(const Version& version, CompactionPlanner& planner) {
+    const std::span<const Level> levels = version.troubled_levels();
+    for (std::uint32_t level = 0; level < levels.size(); ++level)
+        for (const TablePtr& table : levels[level])
+            if (table->worn())
+                if (auto found = planner.in_place(level, table)) return found;
+    return {};
+}
+
+}  // namespace
 
 /// The files that may leave unread.
-std::optional<Compaction> drop_hidden(const Version& version) {
-    if (version.range_tombstones->empty()) return {};
+std::optional<Compaction> CompactionPicker::drop_hidden(const Version& version) {
+    if (!may_have_hidden_ || version.range_tombstones->empty()) return {};
     Compaction drop{Compaction::Kind::drop, 0, 0, {}};
     for (const auto& level : version.levels)
         for (const TablePtr& file : level) {
@@ -23,43 +47,44 @@ std::optional<Compaction> drop_hidden(const Version& version) {
             };
             if (std::ranges::all_of(file->facts().portions, is_hidden)) drop.upper.push_back(file);
         }
+    examined_files_ += version.file_count();
+    may_have_hidden_ = !drop.upper.empty();
     if (drop.upper.empty()) return {};
     return drop;
 }
 
-std::optional<Compaction> set_aside(const Version& version) {
-    for (std::uint32_t level = 1; level < level_count; ++level)
-        for (const TablePtr& table : version.levels[level])
-            if (table->damaged()) return Compaction{Compaction::Kind::move, level, 0, {table}};
-    return {};
-}
-
-/// Before all that only saves room: until then a start may find the file unreadable.
-std::optional<Compaction> by_wear(const Version& version, CompactionPlanner& planner) {
-    for (std::uint32_t level = 0; level < level_count; ++level)
-        for (const TablePtr& table : version.levels[level])
-            if (table->worn())
-                if (auto found = planner.in_place(level, table)) return found;
-    return {};
-}
-
-/// Merges the file that overlaps the least below it for its size, of those that can be merged.
-std::optional<Compaction> cheapest_of_level(const Version& version, CompactionPlanner& planner, std::uint32_t level) {
-    const std::vector<TablePtr>& files = version.levels[level];
-    std::vector<std::pair<double, std::size_t>> costs;
-    for (std::size_t i = 0; i < files.size(); ++i) {
-        const std::uint64_t below = bytes_of(overlapping(version.levels[level + 1], {&files[i], 1}));
-        costs.emplace_back(static_cast<double>(below) / static_cast<double>(files[i]->facts().file_bytes), i);
+/// Merges the file that overlaps the least below it for its size, of those that can be merged. In a large level, the
+/// best of an even sample is nearly as good as the best of all.
+std::optional<Compaction> CompactionPicker::cheapest_of_level(const Version& version, CompactionPlanner& planner,
+                                                              std::uint32_t level) {
+    const Level& files = version.levels[level];
+    const std::size_t stride = (files.size() + files_per_sample - 1) / files_per_sample;
+    for (std::size_t tried = 0; tried < stride; ++tried) {
+        std::vector<std::pair<double, std::size_t>> costs;
+        for (std::size_t i = samples_++ % stride; i < files.size(); i += stride) {
+            const std::uint64_t below = bytes_of(overlapping(version.levels[level + 1], {&files[i], 1}));
+            costs.emplace_back(static_cast<double>(below) / static_cast<double>(files[i]->facts().file_bytes), i);
+        }
+        examined_files_ += costs.size();
+        std::ranges::sort(costs);
+        for (const auto& [cost, i] : costs)
+            if (auto found = planner.into_next_level(level, files[i])) return found;
     }
-    std::ranges::sort(costs);
-    for (const auto& [cost, i] : costs)
-        if (auto found = planner.into_next_level(level, files[i])) return found;
     return {};
 }
 
-}  // namespace
+void CompactionPicker::survey() {
+    picks_since_survey_ = 0;
+    may_have_hidden_ = true;
+    reclaimer_.survey();
+}
 
 std::optional<Compaction> CompactionPicker::pick(const Situation& situation) {
+    if (lacks_room_ || ++picks_since_survey_ * files_per_pick >= situation.version.file_count() ||
+        situation.now < surveyed_ || surveyed_ + survey_every <= situation.now) {
+        survey();
+        surveyed_ = situation.now;
+    }
     CompactionPlanner planner(tuning_, situation.version, situation.free_bytes);
     auto found = choose(situation, planner);
     lacks_room_ = !found && (lacks_room_ || planner.lacked_room());
@@ -67,6 +92,7 @@ std::optional<Compaction> CompactionPicker::pick(const Situation& situation) {
 }
 
 std::optional<Compaction> CompactionPicker::pick_reclaiming(const Situation& situation) {
+    survey();
     if (auto found = drop_hidden(situation.version)) return found;
     CompactionPlanner planner(tuning_, situation.version, situation.free_bytes);
     // An unfinished merge goes first, because it frees its upper files only at its end.
@@ -84,8 +110,10 @@ std::optional<Compaction> CompactionPicker::choose(const Situation& situation, C
     if (const auto done = std::exchange(last_part_, std::nullopt))
         if (auto found = planner.part_after(*done)) return found;
     // The tree grows by moving all of its last level one level down, which rewrites nothing.
-    if (const LevelSizes sizes(version, tuning_); sizes.load(sizes.last()) >= 1)
-        return Compaction{Compaction::Kind::move, sizes.last(), sizes.last() + 1, version.levels[sizes.last()]};
+    if (const LevelSizes sizes(version, tuning_); sizes.load(sizes.last()) >= 1) {
+        const Level& last = version.levels[sizes.last()];
+        return Compaction{Compaction::Kind::move, sizes.last(), sizes.last() + 1, {last.begin(), last.end()}};
+    }
 
     const bool reclaims_first =
         (reclaim_credit_ > 0 || situation.is_disk_short) && overload_percent(version) < slowing_percent;
@@ -122,9 +150,9 @@ std::optional<std::uint32_t> CompactionPicker::level_for_load(const Version& ver
     const LevelSizes sizes(version, tuning_);
     // Every compaction of level 0 rewrites level 1, so loads begin level 2 as soon as they outweigh the cost of moving
     // the rest of the data there.
-    const std::uint64_t loaded = version.loaded_bytes[0] + version.loaded_bytes[1] + file.file_bytes;
+    const std::uint64_t loaded = version.levels[0].loaded_bytes() + version.levels[1].loaded_bytes() + file.file_bytes;
     std::uint32_t level = sizes.last();
-    if (level == 1 && version.level_bytes[1] - version.loaded_bytes[1] <= loaded) return 2;
+    if (level == 1 && version.levels[1].bytes() - version.levels[1].loaded_bytes() <= loaded) return 2;
     while (level != 0 && !files_between(version.levels[level], file.first, file.last).empty()) --level;
     const bool is_crowded = level == 0 ? version.flushed_tables(tuning_) > tuning_.l0_compact_tables
                                        : level != sizes.last() && sizes.load(level) >= load_while_loading;
@@ -133,7 +161,7 @@ std::optional<std::uint32_t> CompactionPicker::level_for_load(const Version& ver
 
 /// Compacts the level that exceeds its limit the most, of those in which something can be merged.
 std::optional<Compaction> CompactionPicker::by_size(const Situation& situation, CompactionPlanner& planner,
-                                                    LevelSizes::Limit limit) const {
+                                                    LevelSizes::Limit limit) {
     const Version& version = situation.version;
     const LevelSizes sizes(version, tuning_);
     const std::size_t flushed = version.flushed_tables(tuning_);

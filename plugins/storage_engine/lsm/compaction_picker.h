@@ -23,6 +23,9 @@ public:
     void record_installed(const Compaction& compaction, std::span<const TablePtr> outputs, WallTime now);
     /// Returns the level for a loaded file, or nothing if compaction has to make room there first.
     std::optional<std::uint32_t> level_for_load(const Version& version, const TableFacts& file) const;
+    /// Makes the next pick examine all files for space to free. Otherwise a large tree is surveyed only now and then.
+    void survey();
+    std::uint64_t examined_files() const { return examined_files_ + reclaimer_.examined_files(); }
     const Reclaimer& reclaimer() const { return reclaimer_; }
 
     /// Whether the last pick() found work that does not fit on the disk, and no other.
@@ -37,8 +40,10 @@ public:
 
 private:
     std::optional<Compaction> choose(const Situation& situation, CompactionPlanner& planner);
-    std::optional<Compaction> by_size(const Situation& situation, CompactionPlanner& planner,
-                                      LevelSizes::Limit limit) const;
+    std::optional<Compaction> by_size(const Situation& situation, CompactionPlanner& planner, LevelSizes::Limit limit);
+    std::optional<Compaction> cheapest_of_level(const Version& version, CompactionPlanner& planner,
+                                                std::uint32_t level);
+    std::optional<Compaction> drop_hidden(const Version& version);
     std::optional<Compaction> reclaim(const Situation& situation, CompactionPlanner& planner);
 
     const Tuning& tuning_;
@@ -46,6 +51,11 @@ private:
     std::optional<Compaction> last_part_;  ///< The installed part of a compaction that has parts left.
     /// The bytes that reclaiming may rewrite before the levels get their turn again.
     std::int64_t reclaim_credit_ = 0;
+    std::size_t picks_since_survey_ = 0;
+    WallTime surveyed_;
+    bool may_have_hidden_ = true;  ///< Whether drop_hidden() has to look.
+    std::size_t samples_ = 0;      ///< It makes successive samples of a large level differ.
+    std::uint64_t examined_files_ = 0;
     bool lacks_room_ = false;
     bool is_flush_early_ = false;
 };

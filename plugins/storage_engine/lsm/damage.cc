@@ -36,7 +36,7 @@ void add_divided_entries(const RangeTombstone& range_tombstone, const Memtable& 
 
 std::vector<BadBlock> bad_blocks_of(const Version& version) {
     std::vector<BadBlock> out;
-    for (const auto& level : version.levels)
+    for (const auto& level : version.troubled_levels())
         for (const TablePtr& table : level)
             if (table->damaged()) add_bad_blocks(version, *table, out);
     return out;
@@ -56,7 +56,7 @@ std::vector<Fault> read_errors_of(const Version& version, const Table& table) {
 
 std::vector<BadBlock> undecided_blocks_of(const Version& version) {
     std::vector<BadBlock> out;
-    for (const auto& level : version.levels)
+    for (const auto& level : version.troubled_levels())
         for (const TablePtr& table : level) {
             const auto is_undecided = [&](const Fault& one) {
                 return !one.is_lost() && is_in_the_way(version, *table, one);
@@ -68,7 +68,7 @@ std::vector<BadBlock> undecided_blocks_of(const Version& version) {
 }
 
 void forgive_deleted(const Version& version) {
-    for (const auto& level : version.levels)
+    for (const auto& level : version.troubled_levels())
         for (const TablePtr& table : level) {
             if (!table->damaged()) continue;
             table->forgive();

@@ -37,6 +37,9 @@ struct EngineContext {
     const Tuning tuning;
     std::uint64_t directory = 0;  ///< set once, before anything is shared
     std::atomic<std::uint64_t> next_file{1};
+    /// The number of open SSTables that have ever been found damaged, worn or unreadable. While it is 0, nobody has to
+    /// search for them.
+    const std::shared_ptr<std::atomic<std::size_t>> troubled_files = std::make_shared<std::atomic<std::size_t>>(0);
     BlockCache cache;
     const std::shared_ptr<IndexCache> index_cache;
     const std::shared_ptr<ArenaPool> spare;  ///< snapshots may keep a memtable longer than the engine lives

@@ -16,11 +16,10 @@ public:
     FileBoundaries(const Tuning& tuning, const Version& version, std::uint32_t level,
                    const std::vector<const Table*>& inputs, bool divides)
         : tuning_(tuning), inputs_(inputs), beside_(version.levels[level]), divides_(divides) {
-        if (level > 1) above_ = version.levels[level - 1];
         while (++level < level_count && below_.empty()) {
             below_ = version.levels[level];
             overlap_bytes_max_ =
-                std::clamp(version.level_bytes[level] / 32, tuning.table_bytes / 2, tuning.overlap_bytes_max());
+                std::clamp(version.levels[level].bytes() / 32, tuning.table_bytes / 2, tuning.overlap_bytes_max());
         }
     }
 
@@ -36,26 +35,12 @@ public:
         const std::uint64_t earlier = overlap_bytes_;
         for (; !below_.empty() && below_.front()->facts().last.in_tree() < next; below_ = below_.subspan(1))
             overlap_bytes_ += below_.front()->facts().file_bytes;
-        const bool has_passed_loads = pass_loads_above(file, next) >= tuning_.table_bytes / 2;
-        const bool ends = file == nullptr || has_passed_neighbour || has_passed_loads ||
-                          is_complete(*file, key, overlap_bytes_ != earlier);
+        const bool ends = file == nullptr || has_passed_neighbour || is_complete(*file, key, overlap_bytes_ != earlier);
         if (ends) overlap_bytes_ = 0;
         return ends && file != nullptr;
     }
 
 private:
-    /// Returns the size of the loaded files in the level above that fit between the end of `file` and the next key. If
-    /// the file ends there, they can move down without being rewritten.
-    std::uint64_t pass_loads_above(const TableBuilder* file, const TreeKey& next) {
-        std::uint64_t bytes = 0;
-        for (; !above_.empty() && above_.front()->facts().last.in_tree() < next; above_ = above_.subspan(1)) {
-            const TableFacts& facts = above_.front()->facts();
-            if (file != nullptr && facts.is_loaded() && in_tree(file->last_key()) < facts.first.in_tree())
-                bytes += facts.file_bytes;
-        }
-        return bytes;
-    }
-
     bool is_complete(const TableBuilder& file, const EntryKey& key, bool has_passed_below) const {
         // A table is not begun in a shared file unless it fits, because each of its pieces would overlap all of it
         // below.
@@ -72,8 +57,8 @@ private:
 
     const Tuning& tuning_;
     const std::vector<const Table*>& inputs_;
-    /// The files that the output has not passed yet: in the level above, its own, and the next occupied one.
-    std::span<const TablePtr> above_, beside_, below_;
+    /// The files that the output has not passed yet: those of its own level, and of the next occupied one.
+    std::span<const TablePtr> beside_, below_;
     std::uint64_t overlap_bytes_ = 0;  ///< The size of the files below that the current file has passed.
     std::uint64_t overlap_bytes_max_ = ~std::uint64_t{0};
     std::uint64_t table_bytes_ = 0;

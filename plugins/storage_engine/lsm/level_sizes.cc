@@ -11,8 +11,8 @@ LevelSizes::LevelSizes(const Version& version, const Tuning& tuning) {
     wasteful_score_max_ = std::clamp(1 + (stop - 1) / 4, 1.0, 2.0);
     const auto ratio = static_cast<double>(tuning.level_ratio);
     for (std::uint32_t level = 1; level < level_count; ++level) {
-        bytes_[level] = static_cast<double>(version.level_bytes[level]);
-        written_[level] = static_cast<double>(version.level_bytes[level] - version.loaded_bytes[level]);
+        bytes_[level] = static_cast<double>(version.levels[level].bytes());
+        written_[level] = static_cast<double>(version.levels[level].bytes() - version.levels[level].loaded_bytes());
         capacity_[level] = level == 1 ? static_cast<double>(tuning.level_base_bytes) : capacity_[level - 1] * ratio;
         largest_ = std::max(largest_, bytes_[level]);
         if (!version.levels[level].empty()) last_ = level;

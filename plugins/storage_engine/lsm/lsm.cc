@@ -165,7 +165,7 @@ Result<void> Lsm::retire(const Retirement& retirement) noexcept {
     }
     // What was damaged may be hidden by now: it may be written anew.
     forgive_deleted(*s.version);
-    maintenance_->look_again();
+    maintenance_->survey();
     return {};
 }
 
@@ -196,7 +196,7 @@ Result<void> Lsm::give_up(const BadBlock& bad) noexcept {
     }
     s.publish_range_tombstones();
     forgive_deleted(*s.version);
-    maintenance_->look_again();
+    maintenance_->survey();
     return {};
 }
 
@@ -242,7 +242,7 @@ void Lsm::health(EngineHealth& out) const noexcept {
     out.disk_reserve_bytes = context_.tuning.disk_reserve_bytes;
     out.maintenance_backlog_percent = static_cast<std::uint32_t>(maintenance_->backlog_percent());
     out.write_slowdown_percent = static_cast<std::uint32_t>(maintenance_->slowdown_percent());
-    for (const auto& level : s.version->levels)
+    for (const auto& level : s.version->troubled_levels())
         for (const TablePtr& table : level)
             out.damaged_files += table->damaged() || has_read_errors(*s.version, *table) ? 1 : 0;
     out.compacted_bytes = maintenance_->figures().compacted_bytes;
@@ -254,7 +254,7 @@ void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
     EngineHealth now;
     health(now);
     for (std::size_t level = 0; level < level_count; ++level) {
-        const std::uint64_t bytes = s.version->level_bytes[level];
+        const std::uint64_t bytes = s.version->levels[level].bytes();
         if (s.version->levels[level].empty() && !of_empty_levels) continue;
         const std::string label = kit::text("{level=\"", level, "\"}");
         take(kit::text("level_", level, "_tables"), s.version->levels[level].size(), "ashlar_lsm_tables" + label,
@@ -276,6 +276,8 @@ void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
     take("compaction_read_bytes", u.read_bytes, "ashlar_lsm_compaction_read_bytes_total", "Bytes read by compactions.");
     take("compacted_bytes", u.compacted_bytes, "ashlar_lsm_compaction_written_bytes_total",
          "Bytes written by compactions.");
+    take("examined_tables", maintenance_->examined_files(), "ashlar_lsm_examined_tables_total",
+         "SSTables that were examined in order to choose compactions.");
     take("forgotten_entries", u.forgotten, "ashlar_lsm_purged_entries_total", "Tombstones purged by compactions.");
     take("damaged_tables", now.damaged_files, "ashlar_lsm_damaged_tables",
          "SSTables with a corrupt or unreadable block.");
@@ -306,12 +308,11 @@ EngineStats Lsm::stats() const noexcept {
     auto fact = [&](std::string name, std::uint64_t value) {
         out.facts.emplace_back(std::move(name), static_cast<std::int64_t>(value));
     };
-    for (const auto& level : s.version->levels)
-        for (const TablePtr& table : level) {
-            out.disk_bytes += table->facts().file_bytes;
-            for (const Portion& portion : table->facts().portions) out.entries_estimate += portion.entries;
-            out.memory_bytes += table->memory_bytes();
-        }
+    for (const Level& level : s.version->levels) {
+        out.disk_bytes += level.bytes();
+        out.entries_estimate += level.entries();
+        out.memory_bytes += level.memory_bytes();
+    }
     for (const auto& [number, bytes] : s.segments) out.log_bytes += bytes;
     out.disk_bytes += maintenance_->manifest_bytes();
     each_fact(false, [&](View name, std::uint64_t value, View, View) { fact(std::string(name), value); });

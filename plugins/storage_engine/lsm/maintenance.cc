@@ -1,7 +1,6 @@
 #include "maintenance.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "damage.h"
@@ -29,7 +28,7 @@ bool due(WallTime last, WallTime now, Duration every) {
 bool is_damaged_only_by_hidden_blocks(const Version& version) {
     const auto has_met_block = [](const TablePtr& table) { return table->damaged() && !table->faults().all().empty(); };
     const auto has_any = [&](const auto& level) { return std::ranges::any_of(level, has_met_block); };
-    return std::ranges::any_of(version.levels, has_any) && bad_blocks_of(version).empty();
+    return std::ranges::any_of(version.troubled_levels(), has_any) && bad_blocks_of(version).empty();
 }
 
 }  // namespace
@@ -79,7 +78,10 @@ std::unique_ptr<Work> Maintenance::next(std::uint64_t budget_bytes, WallTime now
     // While a sync is under way nobody can say which segments there are.
     if (look_at_space && state_.log != nullptr && !state_.gone) slice->expected_ = expected_files();
     if (retries_reads) slice->to_retry_ = state_.version;
-    if (task != nullptr) slice->edit_ = edit_for(*task);
+    if (task != nullptr) {
+        slice->edit_ = edit_for(*task);
+        slice->levels_ = state_.version->levels;
+    }
     slice->new_manifest_ = manifest_is_worn();
     return slice;
 }
@@ -118,15 +120,16 @@ Maintenance::Task* Maintenance::choose(WallTime now) {
     return flush_ != nullptr ? flush_.get() : compaction_.get();
 }
 
-/// Looking costs a walk over all files, so it is done when something changed, or once in a while.
+/// The next compaction is looked for when something has changed, and otherwise once in a while.
 bool Maintenance::is_look_due(WallTime now) const {
     return look_ || due(looked_, now, look_for_work_every);
 }
 
 void Maintenance::note_permit() {
-    std::size_t files = 0;
-    for (const auto& level : state_.version->levels) files += level.size();
-    look_ = look_ || ++permits_since_look_ * files_per_permit >= files;
+    if (++permits_since_survey_ * files_per_permit < state_.version->file_count()) return;
+    permits_since_survey_ = 0;
+    look_ = true;
+    picker_.survey();
 }
 
 void Maintenance::note_memtable_age(WallTime now) {
@@ -146,7 +149,6 @@ Situation Maintenance::situation(WallTime now) {
 void Maintenance::look_for_work(WallTime now) {
     look_ = false;
     looked_ = now;
-    permits_since_look_ = 0;
     // A task of nothing still makes an edit. That rewrites a worn manifest, removes retracted files, or names the log
     // segment that followed an idle flush, without which the segment before it cannot be deleted.
     const bool has_unnamed_segment =
@@ -155,6 +157,7 @@ void Maintenance::look_for_work(WallTime now) {
         compaction_ = std::make_unique<Task>();
         return;
     }
+    if (auto split = split_for_load()) return start_compaction(std::move(split), now);
     const Situation seen = situation(now);
     if (aged_memtable_ != state_.active->first() ||
         !picker_.reclaimer().is_flush_due(seen, *state_.active, active_since_))
@@ -211,6 +214,7 @@ void Maintenance::start_compaction(std::optional<Compaction> found, WallTime now
         plan.level = found->lower;
         plan.from = found->from;
         plan.to = found->to;
+        plan.cut = found->cut;
         plan.output_level = found->output_level;
         compaction_->rewrite = std::make_unique<Rewrite>(state_.context, std::move(plan));
     }
@@ -323,28 +327,25 @@ void Maintenance::finished(Slice& slice) {
         return look_again();
     }
     note_edit(slice.edit_);
-    install(*slice.task_);
+    install(*slice.task_, std::move(slice.levels_));
 }
 
-void Maintenance::install(const Task& task) {
+/// Returns the version with new levels, which a worker thread has built.
+Version Maintenance::with_levels(LevelArray levels) {
     Version next = *state_.version;
+    for (std::size_t level = 0; level < level_count; ++level)
+        if (next.levels[level].list() != levels[level].list()) graveyard_.bury(next.levels[level]);
+    next.levels = std::move(levels);
+    return next;
+}
+
+void Maintenance::install(const Task& task, LevelArray levels) {
+    Version next = with_levels(std::move(levels));
     if (task.flushed != nullptr) install_flush(task, next);
     if (task.compaction) {
-        bool moved = task.compaction->kind == Compaction::Kind::move;
-        const std::vector<TablePtr> gone = task.compaction->replaced();
-        std::set<const Table*> inputs;
-        for (const TablePtr& table : gone) inputs.insert(table.get());
-        std::size_t replaced = 0;
-        for (auto& level : next.levels)
-            replaced += std::erase_if(level, [&](const TablePtr& table) { return inputs.contains(table.get()); });
-        kit::invariant(replaced == gone.size(), "each input of a compaction is a live SSTable until it ends");
-        const std::uint32_t level = task.compaction->output_level;
+        if (task.compaction->kind != Compaction::Kind::move)
+            for (const TablePtr& table : task.compaction->replaced()) graveyard_.bury(table);
         const auto outputs = task.rewrite ? std::span(task.rewrite->outputs()) : std::span<const TablePtr>();
-        next.insert(level, moved ? gone : outputs);
-        kit::invariant(level == 0 || Version::is_disjoint(next.levels[level]),
-                       "the SSTables of a sorted level do not overlap");
-        if (!moved)
-            for (const TablePtr& table : gone) graveyard_.bury(table);
         picker_.record_installed(*task.compaction, outputs, task.rewrite ? task.rewrite->plan().made : WallTime{0});
         figures_.compactions += 1;
     }
@@ -353,7 +354,6 @@ void Maintenance::install(const Task& task) {
         if (!task.flushed) figures_.read_bytes += task.rewrite->input_bytes();
         figures_.forgotten += task.rewrite->forgotten();
     }
-    next.count_bytes();
     state_.publish(std::move(next));
     look_again();
     starving_ = false;
@@ -366,7 +366,6 @@ void Maintenance::install(const Task& task) {
 void Maintenance::install_flush(const Task& task, Version& next) {
     kit::invariant(!next.frozen.empty() && next.frozen.front() == task.flushed, "memtables are flushed oldest first");
     next.frozen.erase(next.frozen.begin());
-    next.insert(0, task.rewrite->outputs());
     graveyard_.bury(task.flushed);
     if (next.frozen.empty()) state_.flush_waits.reset();
     picker_.set_early_flush(false);

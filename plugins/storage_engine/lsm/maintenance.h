@@ -43,6 +43,7 @@ struct OpenLoad {
     std::optional<BuiltTable> built;  ///< It is set once a load that has entries is sealed.
 
     std::optional<Error> error;    ///< Why the load cannot be committed.
+    bool may_split = true;         ///< Maintenance splits at most one file to make room for a load.
     std::uint32_t turns_kept = 0;  ///< How often maintenance will still stand back for the commit.
 };
 
@@ -55,8 +56,12 @@ public:
     const MaintenanceFigures& figures() const { return figures_; }
     std::uint64_t manifest_number() const { return manifest_number_; }
     std::uint64_t manifest_bytes() const { return manifest_bytes_; }
-    /// A range was retired: look again for what to compact.
-    void look_again() { look_ = has_changed_ = true; }
+    std::uint64_t examined_files() const { return picker_.examined_files(); }
+    /// A range was retired or discarded, so the next compaction is chosen from among all files.
+    void survey() {
+        look_again();
+        picker_.survey();
+    }
     /// A purge was permitted. A cluster does that all the time, so the more files there are, the rarer is the next
     /// look.
     void note_permit();
@@ -90,6 +95,7 @@ private:
     class LoadCommit;
     struct Task;
 
+    void look_again() { look_ = has_changed_ = true; }
     std::uint64_t unflushed_percent() const;
     Task* choose(WallTime now);
     bool is_look_due(WallTime now) const;
@@ -115,13 +121,16 @@ private:
 
     std::optional<std::uint32_t> level_for(const OpenLoad& load) const;
     bool keeps_turn_for_load();
-    void install_load(std::uint32_t level, const TablePtr& file);
+    const TablePtr* file_to_split(const OpenLoad& load) const;
+    std::optional<Compaction> split_for_load();
+    void install_load(const Table& file, LevelArray levels);
 
     void end_turn();
     void note_edit(const Edit& edit);
     void finished(Slice& slice);
     void miss(Slice& slice);
-    void install(const Task& task);
+    void install(const Task& task, LevelArray levels);
+    Version with_levels(LevelArray levels);
     void install_flush(const Task& task, Version& next);
     bool failed_for_inputs(const Task& task, const Error& error);
     void failed(const Task& task, const Error& error, bool final);
@@ -147,7 +156,7 @@ private:
     bool was_turned_away_ = false;  ///< It asked for one during that commit.
     bool look_ = true;
     WallTime looked_;
-    std::size_t permits_since_look_ = 0;
+    std::size_t permits_since_survey_ = 0;
     bool has_changed_ = true;  ///< A range tombstone may have lost its last victim.
     /// When the active memtable was first seen with a record, and the first sequence of that memtable.
     WallTime active_since_;

@@ -19,6 +19,20 @@ Error load_cancelled() {
     return fail(Code::overloaded, "a part of the load's range was retired or discarded meanwhile: load it again");
 }
 
+/// Whether a file probably has no key in these tokens, which is so if none of its blocks ends there. It reads nothing.
+bool has_gap(const Table& file, TableId table, TokenRange tokens) {
+    const Portion* portion = file.portion(table);
+    if (portion == nullptr || !overlap(portion->tokens, tokens)) return true;
+    const PortionDirectory& directory = file.directory(*portion);
+    const EntryKey first{tokens.first, table, {}};
+    const std::size_t number = directory.sections.find(first);
+    if (number == directory.sections.size() || directory.sections.last_token(number) <= tokens.last) return false;
+    const auto index = file.index(directory.section(*portion, number), Reach::cache, std::nullopt);
+    if (!index || *index == nullptr) return true;
+    const std::size_t block = (*index)->blocks.find(first);
+    return block != (*index)->blocks.size() && (*index)->blocks.last_token(block) > tokens.last;
+}
+
 class EmptyCommit final : public Work {
 public:
     void run() noexcept override {}
@@ -30,7 +44,11 @@ public:
 class Maintenance::LoadCommit final : public Work {
 public:
     LoadCommit(Maintenance& maintenance, OpenLoad& load, std::uint32_t level)
-        : maintenance_(maintenance), load_(load), level_(level), edit_(maintenance.base_edit()) {
+        : maintenance_(maintenance),
+          load_(load),
+          level_(level),
+          levels_(maintenance.state_.version->levels),
+          edit_(maintenance.base_edit()) {
         edit_.added.emplace_back(level, load.built->facts);
         maintenance_.busy_ = true;
     }
@@ -55,12 +73,12 @@ public:
         }
         maintenance_.note_edit(edit_);
         if (state.closed || state.gone) load_.error = state.closed ? state.closed : state.gone;
-        if (load_.error) {
+        if (load_.error.has_value()) {
             maintenance_.retracted_.push_back(std::move(file_));
             maintenance_.look_again();
             return *load_.error;
         }
-        maintenance_.install_load(level_, file_);
+        maintenance_.install_load(*file_, std::move(levels_));
         load_.error = fail(Code::invalid_request, "the load has already been committed");
         return {};
     }
@@ -73,13 +91,17 @@ private:
         is_in_doubt_ = !committed && !is_transient(committed.error());
         // If the edit may have reached the disk, the file must outlive the load.
         if (committed || is_in_doubt_) load_.file = {};
-        if (committed) file_ = std::move(*file);
-        return committed;
+        if (!committed) return committed;
+        file_ = std::move(*file);
+        insert_files(levels_, level_, {&file_, 1});
+        kit::invariant(level_ == 0 || levels_[level_].is_disjoint(), "a loaded SSTable overlaps nothing in its level");
+        return {};
     }
 
     Maintenance& maintenance_;
     OpenLoad& load_;
     std::uint32_t level_;
+    LevelArray levels_;
     Edit edit_;
     TablePtr file_;
     Result<void> result_;
@@ -116,21 +138,54 @@ std::unique_ptr<Work> Maintenance::commit_load(OpenLoad& load) {
                                  "for: free some disk space or drop tables"));
     if (!level) {
         load.turns_kept = turns_kept_for_load;
+        look_ = look_ || file_to_split(load) != nullptr;
         return nullptr;
     }
     // A sequence of its own puts the file behind every range tombstone so far, even one of a discarded block, which may
     // be one ahead of the last write. Its entries can be of any age.
-    static_cast<Provenance&>(load.built->facts) = {0, state_.skip_sequence(), now_};
+    TableFacts& facts = load.built->facts;
+    facts.through = state_.skip_sequence();
+    facts.oldest = 0;
+    facts.made = now_;
     return std::make_unique<LoadCommit>(*this, load, *level);
 }
 
 /// Returns nothing if the load has to wait for compaction.
 std::optional<std::uint32_t> Maintenance::level_for(const OpenLoad& load) const {
     const TableFacts& facts = load.built->facts;
+    if (file_to_split(load) != nullptr) return {};
     const auto level = picker_.level_for_load(*state_.version, facts);
-    if (level && compaction_ != nullptr && compaction_->compaction && compaction_->compaction->may_fill(*level, facts))
-        return {};
-    return level;
+    if (!level || compaction_ == nullptr || !compaction_->compaction) return level;
+    const Compaction& running = *compaction_->compaction;
+    return running.may_fill(running.cut ? running.output_level : *level, facts) ? std::nullopt : level;
+}
+
+/// A node that takes over a partition usually has a file in the last level that reaches across it. Splitting that file
+/// costs much less than merging the partition through all levels, unless the partition is small.
+const TablePtr* Maintenance::file_to_split(const OpenLoad& load) const {
+    if (!load.may_split) return nullptr;
+    const TableFacts& facts = load.built->facts;
+    const Level& last = state_.version->levels[LevelSizes(*state_.version, state_.context.tuning).last()];
+    const auto files = files_between(last, facts.first, facts.last);
+    if (files.size() != 1 || files[0]->damaged() || files[0]->broken()) return nullptr;
+    const TableFacts& around = files[0]->facts();
+    const bool is_worth_it = around.file_bytes <= 2 * facts.file_bytes &&
+                             around.first.position() < facts.first.position() &&
+                             facts.last.position() < around.last.position();
+    return is_worth_it && has_gap(*files[0], load.table, facts.portions[0].tokens) ? &files[0] : nullptr;
+}
+
+std::optional<Compaction> Maintenance::split_for_load() {
+    for (OpenLoad* load : loads_) {
+        const TablePtr* file = load->turns_kept != 0 && !load->error ? file_to_split(*load) : nullptr;
+        if (file == nullptr) continue;
+        load->may_split = false;
+        const Tuning& tuning = state_.context.tuning;
+        CompactionPlanner planner(tuning, *state_.version, state_.space.left());
+        const std::uint32_t last = LevelSizes(*state_.version, tuning).last();
+        if (auto found = planner.split(last, *file, load->built->facts.first.position())) return found;
+    }
+    return {};
 }
 
 /// Whether maintenance leaves this turn to a waiting load. It never does so while a flush is due, or right after
@@ -146,17 +201,13 @@ bool Maintenance::keeps_turn_for_load() {
     return keeps;
 }
 
-void Maintenance::install_load(std::uint32_t level, const TablePtr& file) {
-    Version next = *state_.version;
-    next.insert(level, {&file, 1});
-    kit::invariant(level == 0 || Version::is_disjoint(next.levels[level]),
-                   "a loaded SSTable overlaps nothing in its level");
-    next.count_bytes();
-    next.add_table(file->facts().first.table);
+void Maintenance::install_load(const Table& file, LevelArray levels) {
+    Version next = with_levels(std::move(levels));
+    next.add_table(file.facts().first.table);
     next.loaded_at = state_.skip_sequence();
     state_.publish(std::move(next));
     figures_.loads += 1;
-    figures_.loaded_bytes += file->facts().file_bytes;
+    figures_.loaded_bytes += file.facts().file_bytes;
     last_load_ = now_;
     look_ = true;
 }

@@ -1,4 +1,5 @@
 #include "gain_sample.h"
+#include "kit/invariant.h"
 #include "maintenance_task.h"
 #include "transient_error.h"
 
@@ -47,11 +48,26 @@ Result<bool> Maintenance::Slice::advance() {
     }
     if (new_manifest_) maintenance_.manifest_->leave_file();
     auto committed = maintenance_.manifest_->commit(edit_);
-    if (committed) return true;
+    if (committed) {
+        change_levels();
+        return true;
+    }
     final_ = !is_transient(committed.error());
     // If the edit may have reached the disk, the files it names must stay.
     if (!final_ && task_->rewrite != nullptr) task_->rewrite->abandon();
     return committed.error();
+}
+
+void Maintenance::Slice::change_levels() {
+    const auto outputs = task_->rewrite ? std::span(task_->rewrite->outputs()) : std::span<const TablePtr>();
+    if (!task_->compaction) return insert_files(levels_, 0, outputs);
+    const Compaction& compaction = *task_->compaction;
+    const std::vector<TablePtr> gone = compaction.replaced();
+    const std::size_t removed = remove_files(levels_, gone);
+    kit::invariant(removed == gone.size(), "each input of a compaction is a live SSTable until it ends");
+    const std::uint32_t level = compaction.output_level;
+    insert_files(levels_, level, compaction.kind == Compaction::Kind::move ? gone : outputs);
+    kit::invariant(level == 0 || levels_[level].is_disjoint(), "the SSTables of a sorted level do not overlap");
 }
 
 Result<void> Maintenance::Slice::finish() noexcept {

@@ -28,6 +28,7 @@ public:
 private:
     friend class Maintenance;
     Result<bool> advance();
+    void change_levels();
 
     Maintenance& maintenance_;
     Task* task_;  ///< nullptr: only obsolete files
@@ -38,6 +39,7 @@ private:
     VersionPtr to_retry_;  ///< If it is set, the reads that have failed in this version are repeated.
     RetriedReads retried_;
     Edit edit_;                  ///< but for what the lane adds
+    LevelArray levels_;          ///< Those of the version, which run() changes if it completes the task.
     bool new_manifest_ = false;  ///< the one in force is bad on the disk
     std::uint64_t sampled_gain_ = 0;
     bool ran_ = false;

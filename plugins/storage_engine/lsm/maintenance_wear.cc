@@ -48,7 +48,7 @@ std::vector<BadBlock> Maintenance::rewriting() const {
 /// Returns whether any SSTable has read errors, and logs the first.
 bool Maintenance::look_for_read_errors() {
     const Version& version = *state_.version;
-    for (const auto& level : version.levels)
+    for (const auto& level : version.troubled_levels())
         for (const TablePtr& table : level) {
             if (!has_read_errors(version, *table)) continue;
             if (std::exchange(had_read_errors_, true)) return true;

@@ -49,5 +49,6 @@ plugin_sources = files(
   'read_retries.cc',
   'bulk_load.cc',
   'maintenance_load.cc',
+  'level.cc',
 )
 plugin_deps = [lz4]

@@ -40,7 +40,7 @@ void ObsoleteFiles::carry_out(Disk& disk) {
     }
     for (std::uint64_t segment : segments) (void)disk.remove(log_name(segment));
     tables.clear();
-    memtables.clear();
+    memory.clear();
     segments.clear();
 }
 
@@ -48,7 +48,7 @@ ObsoleteFiles Graveyard::collect() {
     ObsoleteFiles out;
     out.unlisted.swap(waiting_.unlisted);
     out.tables = unused(waiting_.tables);
-    out.memtables = unused(waiting_.memtables);
+    out.memory = unused(waiting_.memory);
     out.segments = std::move(waiting_.segments);
     waiting_.segments.clear();
     return out;
@@ -57,7 +57,7 @@ ObsoleteFiles Graveyard::collect() {
 void Graveyard::give_back(ObsoleteFiles&& obsolete) {
     append(waiting_.unlisted, std::move(obsolete.unlisted));
     append(waiting_.tables, std::move(obsolete.tables));
-    append(waiting_.memtables, std::move(obsolete.memtables));
+    append(waiting_.memory, std::move(obsolete.memory));
     append(waiting_.segments, std::move(obsolete.segments));
 }
 

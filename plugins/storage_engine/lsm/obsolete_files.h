@@ -27,10 +27,10 @@ struct UnlistedFile {
 struct ObsoleteFiles {
     std::vector<UnlistedFile> unlisted;   ///< of abandoned loads
     std::vector<TablePtr> tables;         ///< to be closed and removed
-    std::vector<MemtablePtr> memtables;   ///< to be freed
+    std::vector<std::shared_ptr<const void>> memory;  ///< memtables and lists of files, to be freed
     std::vector<std::uint64_t> segments;  ///< of the log, to be removed
 
-    bool empty() const { return unlisted.empty() && tables.empty() && memtables.empty() && segments.empty(); }
+    bool empty() const { return unlisted.empty() && tables.empty() && memory.empty() && segments.empty(); }
     /// Lane. What cannot be removed is left for the next start.
     void carry_out(Disk& disk);
 };
@@ -39,7 +39,11 @@ class Graveyard {
 public:
     void bury(UnlistedFile file) { waiting_.unlisted.push_back(std::move(file)); }
     void bury(TablePtr table) { waiting_.tables.push_back(std::move(table)); }
-    void bury(MemtablePtr memtable) { waiting_.memtables.push_back(std::move(memtable)); }
+    void bury(MemtablePtr memtable) { waiting_.memory.push_back(std::move(memtable)); }
+    /// Takes a level that has been replaced. A short one is not worth the trip to a worker thread.
+    void bury(const Level& level) {
+        if (level.size() > 64) waiting_.memory.push_back(level.list());
+    }
     void bury(std::uint64_t segment) { waiting_.segments.push_back(segment); }
     /// What nobody uses any more.
     ObsoleteFiles collect();

@@ -1,8 +1,8 @@
 #include "reclaimer.h"
 
 #include <algorithm>
-#include <numeric>
 #include <tuple>
+#include <utility>
 
 namespace ashlar::lsm {
 namespace {
@@ -71,11 +71,41 @@ void Reclaimer::add_candidates(const Situation& situation, std::uint32_t level, 
 }
 
 std::optional<Compaction> Reclaimer::pick(const Situation& situation, CompactionPlanner& planner) {
+    if (std::exchange(is_survey_due_, false)) return first_of(run_survey(situation), situation, planner);
+    for (; !shortlist_.empty(); shortlist_.pop_back()) {
+        const auto& [level, number, first] = shortlist_.back();
+        const Level& files = situation.version.levels[level];
+        for (const TablePtr& file : level == 0 ? files : files_between(files, first, first)) {
+            if (file->facts().number != number || file->damaged()) continue;
+            std::vector<Candidate> candidates;
+            examined_files_ += 1;
+            add_candidates(situation, level, file, candidates);
+            sort_by_urgency(candidates);
+            if (auto found = first_of(candidates, situation, planner)) return found;
+        }
+    }
+    return {};
+}
+
+void Reclaimer::sort_by_urgency(std::vector<Candidate>& candidates) {
+    std::ranges::stable_sort(candidates, {}, [](const Candidate& c) { return std::tuple(c.rank, -c.priority); });
+}
+
+std::vector<Reclaimer::Candidate> Reclaimer::run_survey(const Situation& situation) {
     std::vector<Candidate> candidates;
     for (std::uint32_t level = 0; level < level_count; ++level)
         for (const TablePtr& file : situation.version.levels[level])
             if (!file->damaged()) add_candidates(situation, level, file, candidates);
-    std::ranges::stable_sort(candidates, {}, [](const Candidate& c) { return std::tuple(c.rank, -c.priority); });
+    examined_files_ += situation.version.file_count();
+    sort_by_urgency(candidates);
+    shortlist_.clear();
+    for (auto c = candidates.rbegin(); c != candidates.rend(); ++c)
+        shortlist_.push_back({c->level, (*c->file)->facts().number, (*c->file)->facts().first});
+    return candidates;
+}
+
+std::optional<Compaction> Reclaimer::first_of(const std::vector<Candidate>& candidates, const Situation& situation,
+                                              CompactionPlanner& planner) {
     for (const Candidate& c : candidates) {
         if (c.rank == Candidate::Rank::sampling)
             return Compaction{Compaction::Kind::sample, c.level, c.level, {*c.file}};
@@ -97,9 +127,9 @@ std::optional<Compaction> Reclaimer::pick(const Situation& situation, Compaction
 bool Reclaimer::has_daily_budget(const Situation& situation) {
     tidied_.since = std::min(tidied_.since, situation.now);  // A clock that is set back does not end the day.
     if (has_passed(a_day, tidied_.since, situation.now)) tidied_ = {situation.now, 0};
-    const auto& levels = situation.version.level_bytes;
-    return tidied_.bytes <
-           std::max(std::accumulate(levels.begin(), levels.end(), std::uint64_t{0}) / 30, 16 * tuning_.table_bytes);
+    std::uint64_t bytes = 0;
+    for (const Level& level : situation.version.levels) bytes += level.bytes();
+    return tidied_.bytes < std::max(bytes / 30, 16 * tuning_.table_bytes);
 }
 
 bool Reclaimer::is_flush_due(const Situation& situation, const Memtable& memtable, WallTime since) const {

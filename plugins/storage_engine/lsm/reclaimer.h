@@ -31,7 +31,11 @@ class Reclaimer {
 public:
     Reclaimer(const Tuning& tuning, const Tidied& tidied) : tuning_(tuning), tidied_(tidied) {}
 
+    /// Chooses among the files that the latest survey has found, and examines only those that it tries.
     std::optional<Compaction> pick(const Situation& situation, CompactionPlanner& planner);
+    /// Makes the next pick() examine all files.
+    void survey() { is_survey_due_ = true; }
+    std::uint64_t examined_files() const { return examined_files_; }
     /// Whether a memtable that is not full, and that got its first record at `since`, should be flushed.
     bool is_flush_due(const Situation& situation, const Memtable& memtable, WallTime since) const;
     void record_installed(const Compaction& compaction, std::span<const TablePtr> outputs, WallTime now);
@@ -39,6 +43,11 @@ public:
 
 private:
     struct Candidate;
+    struct Listed {
+        std::uint32_t level = 0;
+        std::uint64_t number = 0;
+        OwnedKey first;
+    };
     /// A pause for the output of a rewrite that freed less than it was expected to.
     struct Rest {
         WallTime since;
@@ -47,12 +56,20 @@ private:
 
     void add_candidates(const Situation& situation, std::uint32_t level, const TablePtr& file,
                         std::vector<Candidate>& out) const;
+    static void sort_by_urgency(std::vector<Candidate>& candidates);
+    std::vector<Candidate> run_survey(const Situation& situation);
+    std::optional<Compaction> first_of(const std::vector<Candidate>& candidates, const Situation& situation,
+                                       CompactionPlanner& planner);
     bool is_resting(const Table& file, WallTime now) const;
     bool has_daily_budget(const Situation& situation);
 
     const Tuning& tuning_;
     std::map<std::uint64_t, Rest> rests_;  ///< by file number
     Tidied tidied_;
+    bool is_survey_due_ = true;
+    /// The files in which the latest survey found something to free, the best one last.
+    std::vector<Listed> shortlist_;
+    std::uint64_t examined_files_ = 0;
 };
 
 }  // namespace ashlar::lsm

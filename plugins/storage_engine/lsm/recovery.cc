@@ -156,6 +156,7 @@ bool Recovery::log_is_unused(std::uint64_t number) const {
 
 Result<void> Recovery::open_tables() {
     Version version;
+    version.troubled_files = context_.troubled_files;
     version.range_tombstones = std::make_shared<const RangeTombstones>(contents_.retired.range_tombstones);
     std::array<std::vector<TablePtr>, level_count> levels;
     for (const auto& [number, listed] : contents_.tables) {
@@ -168,12 +169,11 @@ Result<void> Recovery::open_tables() {
         levels[level].push_back(std::move(*table));
     }
     for (std::size_t level = 0; level < level_count; ++level) {
-        version.insert(level, levels[level]);
-        if (level != 0 && !Version::is_disjoint(version.levels[level]))
+        insert_files(version.levels, level, levels[level]);
+        if (level != 0 && !version.levels[level].is_disjoint())
             return fail(Code::corrupt,
                         kit::text("the manifest lists overlapping SSTables in level ", level, damage_advice));
     }
-    version.count_bytes();
     opened_ = std::make_shared<const Version>(std::move(version));
     return {};
 }
@@ -257,11 +257,8 @@ Result<void> Recovery::flush_frozen() {
         if (auto done = rewrite.complete(); !done) return done;
         Version next = *s.version;
         next.frozen.erase(next.frozen.begin());
-        for (const TablePtr& table : rewrite.outputs()) {
-            outputs_.push_back(table);
-            next.levels[0].push_back(table);
-        }
-        next.count_bytes();
+        outputs_.insert(outputs_.end(), rewrite.outputs().begin(), rewrite.outputs().end());
+        insert_files(next.levels, 0, rewrite.outputs());
         s.publish(std::move(next));
     }
     return {};

@@ -149,7 +149,9 @@ Rewrite::Elsewhere Rewrite::held_elsewhere(const EntryKey& key) const {
 }
 
 Result<void> Rewrite::write(const EntryKey& key, View entry, const Lifetime& lifetime) {
-    if (plan_.output_level != 0 && boundaries_->ends_before(builder_.get(), key))
+    const bool passes_cut = plan_.cut && builder_ != nullptr && in_tree(builder_->last_key()).position < *plan_.cut &&
+                            *plan_.cut <= in_tree(key).position;
+    if (plan_.output_level != 0 && (boundaries_->ends_before(builder_.get(), key) || passes_cut))
         if (auto done = end_file(); !done) return done;
     if (builder_ == nullptr) {
         auto made = TableBuilder::create(context_, plan_.prefix);

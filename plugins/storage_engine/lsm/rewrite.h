@@ -27,6 +27,7 @@ struct RewritePlan {
     /// Entries outside this range are not read. Unless it reaches the last position, `tables` stay live for a later
     /// part, so a key that they contain is not purged.
     Position from, to = last_position;
+    std::optional<Position> cut;     ///< No output file has keys both before and after this position.
     std::uint32_t output_level = 0;  ///< Level 0 gets a single file.
     Moment moment;      ///< when it was planned: whom to ask before anything is forgotten
     PurgePermits permits;  ///< those that count

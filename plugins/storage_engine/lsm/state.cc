@@ -57,7 +57,7 @@ std::uint64_t State::little_room() const {
     const std::uint64_t reserve = context.tuning.disk_reserve_bytes;
     const auto size = static_cast<std::uint64_t>(std::max<std::int64_t>(context.disk_size.value.load(), 0));
     // A compaction of level 0 rewrites at most these two levels, and a deeper one only a table and what it overlaps.
-    const std::uint64_t compaction_bytes = version->level_bytes[0] + version->level_bytes[1];
+    const std::uint64_t compaction_bytes = version->levels[0].bytes() + version->levels[1].bytes();
     const std::uint64_t above = std::max(compaction_bytes, std::min(size / tenth, share_most));
     return std::max(Space::near_to(reserve), reserve + above);
 }

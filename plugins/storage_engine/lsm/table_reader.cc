@@ -38,7 +38,8 @@ std::shared_ptr<ReadError> read_error_at(BlockPlace place, const Error& error) {
 
 }  // namespace
 
-Table::Table(TableFacts facts, std::uint64_t directory) : facts_(std::move(facts)), seed_{directory, facts_.number} {
+Table::Table(TableFacts facts, const EngineContext& context)
+    : facts_(std::move(facts)), seed_{context.directory, facts_.number}, troubled_files_(context.troubled_files) {
     tables_.reserve(facts_.portions.size());
     memory_bytes_ = sizeof *this + facts_.first.key.size() + facts_.last.key.size();
     for (const Portion& portion : facts_.portions) {
@@ -49,7 +50,7 @@ Table::Table(TableFacts facts, std::uint64_t directory) : facts_(std::move(facts
 }
 
 Result<std::shared_ptr<Table>> Table::open(EngineContext& context, const TableFacts& facts) {
-    std::shared_ptr<Table> table(new Table(facts, context.directory));
+    std::shared_ptr<Table> table(new Table(facts, context));
     auto file = open_listed(context.disk, table->name());
     if (!file) return file.error();
     table->file_ = std::move(*file);
@@ -71,7 +72,7 @@ Result<std::shared_ptr<Table>> Table::open(EngineContext& context, const TableFa
 }
 
 Result<std::shared_ptr<Table>> Table::adopt(EngineContext& context, const std::string& path, BuiltTable built) {
-    std::shared_ptr<Table> table(new Table(std::move(built.facts), context.directory));
+    std::shared_ptr<Table> table(new Table(std::move(built.facts), context));
     auto file = context.disk.open(path);
     if (!file) return file.error();
     table->file_ = std::move(*file);
@@ -137,6 +138,7 @@ Error Table::note(Fault fault, BlockPlace place, const Error& error) const {
     if (is_transient(error)) return with_place(fault.offset, error);
     fault.cause = error.detail;
     fault.read_error = read_error_at(place, error);
+    note_trouble();
     if (!faults_.add(fault)) return with_place(fault.offset, error);
     mark_damaged();
     return with_place(fault.offset, fail(Code::corrupt, error.detail));

@@ -44,6 +44,8 @@ public:
     /// Opens a file just written.
     static Result<std::shared_ptr<Table>> adopt(EngineContext& context, const std::string& path, BuiltTable built);
 
+    ~Table() { *troubled_files_ -= is_troubled_ ? 1 : 0; }
+
     const TableFacts& facts() const { return facts_; }
     std::string name() const;
     /// The memory that it needs outside the caches.
@@ -94,20 +96,27 @@ public:
     /// fault. Only maintenance calls it.
     Result<void> read_again(EngineContext& context, const Fault& fault) const;
     bool damaged() const { return damaged_.load(std::memory_order_relaxed); }
-    void mark_damaged() const { damaged_.store(true, std::memory_order_relaxed); }
+    void mark_damaged() const {
+        note_trouble();
+        damaged_.store(true, std::memory_order_relaxed);
+    }
     /// Its bad blocks may be hidden by now: let it be written anew.
     void forgive() const { damaged_.store(is_broken_, std::memory_order_relaxed); }
     /// Something is bad on the disk, or the file has no name there any more. All that is in memory or still open, so
     /// it is written anew before a start needs it.
     bool worn() const { return worn_.load(std::memory_order_relaxed); }
-    void mark_worn() const { worn_.store(true, std::memory_order_relaxed); }
+    void mark_worn() const {
+        note_trouble();
+        worn_.store(true, std::memory_order_relaxed);
+    }
     /// The result of sample_gain(), once that has run.
     std::optional<std::uint64_t> sampled_gain() const { return sampled_gain_; }
     /// Only the event loop uses these two.
     void set_sampled_gain(std::uint64_t bytes) const { sampled_gain_ = bytes; }
 
 private:
-    Table(TableFacts facts, std::uint64_t directory);
+    Table(TableFacts facts, const EngineContext& context);
+    void note_trouble() const { *troubled_files_ += is_troubled_.exchange(true) ? 0 : 1; }
     void take_directory(EngineContext& context, Directory directory) const;
     Result<Directory> read_directory(std::uint64_t& bytes_read) const;
     Result<const Portion*> locate(const EntryKey& key, std::size_t& section) const;
@@ -129,6 +138,8 @@ private:
     mutable std::atomic<bool> is_broken_{true};
     mutable std::atomic<std::uint64_t> memory_bytes_{0};
     std::uint64_t unused_bytes_ = 0;
+    std::shared_ptr<std::atomic<std::size_t>> troubled_files_;
+    mutable std::atomic<bool> is_troubled_{false};
     mutable std::atomic<bool> damaged_{false};
     mutable std::atomic<bool> worn_{false};
     mutable FaultList faults_;

@@ -44,13 +44,14 @@ std::span<const TablePtr> files_between(std::span<const TablePtr> level, const O
     return {begin, end};
 }
 
-void Version::count_bytes() {
-    level_bytes = loaded_bytes = {};
-    for (std::size_t level = 0; level < level_count; ++level)
-        for (const TablePtr& file : levels[level]) {
-            level_bytes[level] += file->facts().file_bytes;
-            if (file->facts().is_loaded()) loaded_bytes[level] += file->facts().file_bytes;
-        }
+std::size_t Version::file_count() const {
+    std::size_t files = 0;
+    for (const Level& level : levels) files += level.size();
+    return files;
+}
+
+std::span<const Level> Version::troubled_levels() const {
+    return std::span(levels).first(*troubled_files == 0 ? 0 : level_count);
 }
 
 const Table* Version::table_for(std::size_t level, const EntryKey& key) const {
@@ -62,21 +63,6 @@ const Table* Version::table_for(std::size_t level, const EntryKey& key) const {
 
 std::span<const TablePtr> Version::candidates(std::size_t level, TableId table, TokenRange tokens) const {
     return level == 0 ? levels[0] : files_of(levels[level], table, tokens);
-}
-
-void Version::insert(std::size_t level, std::span<const TablePtr> added) {
-    std::vector<TablePtr>& files = levels[level];
-    const auto middle = files.insert(files.end(), added.begin(), added.end());
-    if (level == 0) return;
-    const auto first_key = [](const TablePtr& file) { return file->facts().first.in_tree(); };
-    std::ranges::sort(middle, files.end(), {}, first_key);
-    std::ranges::inplace_merge(files, middle, {}, first_key);
-}
-
-bool Version::is_disjoint(const std::vector<TablePtr>& level) {
-    return std::ranges::adjacent_find(level, [](const TablePtr& a, const TablePtr& b) {
-               return b->facts().first.in_tree() <= a->facts().last.in_tree();
-           }) == level.end();
 }
 
 }  // namespace ashlar::lsm

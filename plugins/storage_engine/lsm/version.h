@@ -4,19 +4,17 @@
 // active memtable stands beside it, since it grows: a Moment names both and the last sequence to see.
 #pragma once
 
-#include <array>
 #include <memory>
 #include <span>
 #include <vector>
 
+#include "level.h"
 #include "memtable.h"
 #include "range_tombstones.h"
 #include "table_reader.h"
 #include "tuning.h"
 
 namespace ashlar::lsm {
-
-inline constexpr std::size_t level_count = 7;
 
 using MemtablePtr = std::shared_ptr<const Memtable>;
 
@@ -36,16 +34,16 @@ std::span<const TablePtr> files_between(std::span<const TablePtr> level, const O
 
 struct Version {
     std::vector<MemtablePtr> frozen;  ///< oldest first
-    /// Level 0 is in any order. The deeper ones are in the order of the tree, and their files do not overlap.
-    std::array<std::vector<TablePtr>, level_count> levels;
-    std::array<std::uint64_t, level_count> level_bytes{};  ///< Whoever changes `levels` calls count_bytes().
-    std::array<std::uint64_t, level_count> loaded_bytes{};  ///< The part of that which is in loaded files.
+    LevelArray levels;
     RangeTombstonesPtr range_tombstones = std::make_shared<const RangeTombstones>();
     std::vector<TableId> tables;  ///< those that may have entries, in ascending order
     /// The sequence at which the latest load became visible. It voids the `whole` marks of all earlier entries.
     Sequence loaded_at = 0;
+    std::shared_ptr<const std::atomic<std::size_t>> troubled_files;  ///< See EngineContext.
 
-    void count_bytes();
+    std::size_t file_count() const;
+    /// The levels to search for files that are damaged, worn or have read errors. It is empty if no file is like that.
+    std::span<const Level> troubled_levels() const;
     bool may_hold(TableId table) const { return std::ranges::binary_search(tables, table); }
     void add_table(TableId table);
     /// The number of SSTables in level 0 that wait for compaction, which excludes the damaged ones. Up to eight small
@@ -55,10 +53,6 @@ struct Version {
     const Table* table_for(std::size_t level, const EntryKey& key) const;
     /// The files of a level that may have entries in these tokens of a table, which in level 0 are all of them.
     std::span<const TablePtr> candidates(std::size_t level, TableId table, TokenRange tokens) const;
-    /// Adds files to a level, and keeps it in order.
-    void insert(std::size_t level, std::span<const TablePtr> added);
-    /// Whether each table of a sorted level ends before the next one begins.
-    static bool is_disjoint(const std::vector<TablePtr>& level);
 };
 
 using VersionPtr = std::shared_ptr<const Version>;

@@ -4,9 +4,11 @@
 #include <new>
 
 std::size_t allocations = 0;
+std::size_t requested_bytes = 0;
 
 void* operator new(std::size_t bytes) {
     ++allocations;
+    requested_bytes += bytes;
     if (void* room = std::malloc(bytes == 0 ? 1 : bytes)) return room;
     std::abort();
 }

@@ -14,5 +14,6 @@ lsm_unit = executable('unit_lsm',
   'table_test.cc',
   'wear_test.cc',
   'discarded_block_test.cc',
+  'load_test.cc',
   dependencies: [plugin_cores['storage_engine/lsm'], faulty_disk, gtest], link_whole: counted_new)
 test('unit lsm', lsm_unit, suite: 'unit', protocol: 'gtest', timeout: 600)
