@@ -477,6 +477,8 @@ TEST_P(EngineLoadOnDisk, ADiscardedBlockCancelsItButNotTheNextOne) {
     const Content entries = entries_to_load(100, 1000);
     const std::vector<BadBlock> bad = corrupt_tombstone(entries.begin()->first);
     if (bad.empty()) GTEST_SKIP() << "the test has found no block to discard";
+    // The discard hides everything up to this permit, and nothing is written between it and the next load.
+    ASSERT_OK(rig()->retire({TokenRange{}, loaded_table, false, WallTime{1}}));
     auto load = begin();
     ASSERT_OK(add_and_seal(*load, entries));
     for (const BadBlock& block : bad) ASSERT_OK(rig()->give_up(block));

@@ -2,9 +2,11 @@
 // flaw.
 #include <algorithm>
 #include <array>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "ashlar/plugin.h"
 #include "base/forwarding_engine.h"
@@ -43,6 +45,73 @@ class NoCheckpoint final : public Work {
     Result<void> finish() noexcept override { return fail(Code::unsupported, "this engine has no checkpoints"); }
 };
 
+/// A load that breaks one rule. Most flaws hold the entries back, and pass them on only when the load is sealed.
+class FlawedLoad final : public BulkLoad {
+public:
+    FlawedLoad(StorageEngine& engine, Disk& disk, View flaw, TableId table, TokenRange tokens)
+        : engine_(engine),
+          disk_(disk),
+          flaw_(flaw),
+          table_(table),
+          tokens_(tokens),
+          load_(engine.load(table, tokens)) {}
+    ~FlawedLoad() override {
+        if (flaw_ == "load_cleans_up_on_the_loop") (void)disk_.remove("loaded");
+    }
+
+    Result<void> add(std::span<const Write> page) noexcept override {
+        for (const Write& write : page) entries_[{write.key.token, Bytes(write.key.key)}] = write.entry;
+        if (flaw_ == "load_uses_reserve") write_aside(page);
+        return flaw_ == "load_sorts" || flaw_ == "load_uses_reserve" ? Result<void>() : load_->add(page);
+    }
+    bool is_full() const noexcept override { return load_->is_full(); }
+    Result<void> seal() noexcept override {
+        if (flaw_ == "load_leaves_its_file") write_aside(writes());
+        if (flaw_ == "load_shows_early") (void)engine_.apply(writes());
+        return load_->seal();
+    }
+    std::unique_ptr<Work> commit() noexcept override {
+        if (flaw_ == "load_is_not_durable") return std::make_unique<Applied>(engine_.apply(writes()));
+        if (flaw_ == "load_is_never_cancelled") {
+            load_ = engine_.load(table_, tokens_);
+            if (load_->add(writes())) (void)load_->seal();
+        }
+        return load_->commit();
+    }
+
+private:
+    class Applied final : public Work {
+    public:
+        explicit Applied(const Result<Sequence>& result) : result_(result ? Result<void>() : result.error()) {}
+        void run() noexcept override {}
+        Result<void> finish() noexcept override { return result_; }
+
+    private:
+        Result<void> result_;
+    };
+
+    std::vector<Write> writes() const {
+        std::vector<Write> out;
+        for (const auto& [key, entry] : entries_) out.push_back({{key.first, table_, key.second}, entry});
+        return out;
+    }
+    void write_aside(std::span<const Write> page) {
+        if (aside_ == nullptr)
+            if (auto made = disk_.create("loaded")) aside_ = std::move(*made);
+        for (const Write& write : page)
+            if (aside_ != nullptr) (void)aside_->append(write.entry);
+    }
+
+    StorageEngine& engine_;
+    Disk& disk_;
+    View flaw_;
+    TableId table_;
+    TokenRange tokens_;
+    std::unique_ptr<BulkLoad> load_;
+    std::map<std::pair<Token, Bytes>, Bytes> entries_;
+    std::unique_ptr<AppendFile> aside_;
+};
+
 /// The inner engine, together with the objects that must outlive it.
 struct Surroundings {
     explicit Surroundings(Host& host) : elsewhere(private_disk, host.joiner()) {}
@@ -64,7 +133,14 @@ public:
         if (applied && flaw_ == "restarts_sequence") return *applied - applied_at_start_;
         return applied;
     }
-    Result<Sequence> apply_update(const Write& write, Sequence) noexcept override { return apply({&write, 1}); }
+    Result<Sequence> apply_update(const Write& write, Sequence) noexcept override {
+        return flaw_ == "load_is_hidden_by_update" ? engine_.apply_update(write, engine_.applied())
+                                                   : apply({&write, 1});
+    }
+    std::unique_ptr<BulkLoad> load(TableId table, TokenRange tokens) noexcept override {
+        if (flaw_ == "none_but_no_loads") return nullptr;
+        return std::make_unique<FlawedLoad>(engine_, disk_, flaw_, table, tokens);
+    }
     Result<void> retire(const Retirement& retirement) noexcept override {
         if (flaw_ == "never_frees") pin_files();
         return flaw_ == "never_purges" && !retirement.whole ? Result<void>() : engine_.retire(retirement);

@@ -29,6 +29,8 @@ endforeach
 test('sim plugins of others', house_python, args: [files('suites.py'), 'simulated', ashlar_sim, others['resolver'][0], others['engine'][3]], suite: 'sim',
   timeout: 600)
 if get_option('b_sanitize') == 'none'
+  test('contract removed rules', house_python, args: [files('removed_rules.py'), plugin_test, meson.project_build_root()], suite: 'contract',
+    depends: [contract_suites, plugin_modules], timeout: 900)
   test('contract released engine', house_python, args: [files('released_engine.py'), plugin_test, ashlar_sim], suite: 'contract',
     depends: contract_suites, timeout: 600)
 endif
