@@ -203,6 +203,7 @@ class Rebalancing(Mixed):
         newcomer = cluster.newcomer("n4", cluster__join="manual", **{**SMALL, **few}).start()
         self.join_beside_writes(cluster, newcomer)
         self.assertGreater(counter(newcomer, COPIES_STORED), 0)
+        self.assertGreater(counter(newcomer, "repair_loaded_bytes"), 0)
         with cluster.store(3) as store:
             for key, value in list(values.items())[::25]:
                 read = store.get(GetRequest(table="default", key=key, options=ALL))
