@@ -78,7 +78,7 @@ def passes(program: str, module: pathlib.Path, rule: str) -> bool:
 
 
 def main() -> int:
-    program, build = map(os.path.abspath, sys.argv[1:])
+    program, build = (os.path.abspath(word) for word in sys.argv[1:])
     with tempfile.TemporaryDirectory() as directory:
         module = build_module(build, pathlib.Path(directory))
         wrong = sum(passes(program, module, rule) != (rule == "") for rule in ["", *RULES])
