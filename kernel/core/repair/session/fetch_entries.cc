@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/work_of.h"
 #include "kit/checksum.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
@@ -47,7 +46,9 @@ void FetchEntries::request_page(const port::Turn& turn) {
     if (turn.now.steady < next_page_at_)
         return tools_.requests.later(turn, next_page_at_ - turn.now.steady,
                                      [self = shared_from_this()](const auto& later) { self->request_page(later); });
-    const std::size_t window = tools_.transfers.window(peer_);
+    const bool is_loading = load_ != nullptr && entry_bytes_ != 0;
+    const std::size_t window =
+        is_loading ? tools_.transfers.window_of_load(peer_, entry_bytes_) : tools_.transfers.window(peer_);
     wire::FetchRequest ask;
     ask.epoch = task_->epoch;
     ask.table = task_->table;
@@ -63,16 +64,19 @@ void FetchEntries::request_page(const port::Turn& turn) {
     ask.only = only_;
     ask.may_compress = true;
     auto then = [self = shared_from_this(), asked = ask.pieces](const port::Turn& later, const wire::Message* message) {
-        self->fetched_ = self->heard(message, asked);
+        self->fetched_ = self->heard(later, message, asked);
         self->step_ended(later);
     };
     tools_.requests.ask(turn, peer_, port::Channel::background, ask, std::move(then));
 }
 
-Result<void> FetchEntries::heard(const wire::Message* message, std::vector<TokenRange> asked) {
+Result<void> FetchEntries::heard(const port::Turn& turn, const wire::Message* message, std::vector<TokenRange> asked) {
     const auto response = response_in<wire::FetchResponse>(message);
     if (!response) return response.error();
     const wire::FetchResponse& answer = **response;
+    const tables::ServedTable* table = tools_.catalogue.find(task_->table);
+    if (table == nullptr)
+        return fail(Code::not_found, kit::text("there is no table ", task_->table.value, " in this epoch"));
     PageEnd& after = position_.after;
     if (answer.more) {
         const bool advances =
@@ -86,7 +90,8 @@ Result<void> FetchEntries::heard(const wire::Message* message, std::vector<Token
     }
     task_->tally.entries_too_large += answer.too_large;
     peer_pressure_milli_ = answer.load_milli;
-    page_ = std::make_shared<FetchedPage>(answer, task_->table, std::move(asked));
+    page_ = std::make_shared<FetchedPage>(answer, FetchedPage::Rules{task_->table, std::move(asked), table->resolver,
+                                                                     turn.now.wall, tools_.limits.clock_skew});
     return {};
 }
 
@@ -100,7 +105,7 @@ void FetchEntries::step_ended(const port::Turn& turn) {
         position_ = load_began_;
         return go_on(turn);
     }
-    if (page_ != nullptr) return open_page(turn);
+    if (page_ != nullptr) return take_page(turn);
     if (load_ == nullptr || load_->added().entries == 0) return go_on(turn);
     // Commit even if the peer has failed, so that the next round need not fetch these entries again.
     load_->commit(turn, [self = shared_from_this()](const port::Turn& later, const Result<void>& outcome) {
@@ -108,49 +113,36 @@ void FetchEntries::step_ended(const port::Turn& turn) {
     });
 }
 
-void FetchEntries::open_page(const port::Turn& turn) {
+void FetchEntries::take_page(const port::Turn& turn) {
     const std::shared_ptr<FetchedPage> page = std::move(page_);
-    const tables::ServedTable* table = tools_.catalogue.find(task_->table);
-    if (table == nullptr)
-        return finish(turn,
-                      fail(Code::not_found, kit::text("there is no table ", task_->table.value, " in this epoch")));
-    const auto open = [page, resolver = table->resolver, now = turn.now.wall, skew = tools_.limits.clock_skew] {
-        return page->open(resolver, now, skew);
-    };
-    // Applying a page takes much longer than opening it, so a worker thread would gain nothing.
-    if (load_ == nullptr) return page_opened(turn, page, open());
-    tools_.works.start(turn, port::WorkQueue::background_read, base::work_of(open),
-                       [self = shared_from_this(), page](const port::Turn& later, const Result<void>& outcome) {
-                           self->page_opened(later, page, outcome);
-                       });
-}
-
-void FetchEntries::page_opened(const port::Turn& turn, const std::shared_ptr<FetchedPage>& page,
-                               const Result<void>& outcome) {
-    if (!outcome) return finish(turn, outcome);
-    for (const View entry : page->latest_entries())
-        if (auto observed = tools_.entries.check(turn, task_->table, entry); !observed) return finish(turn, observed);
-    const Instant now = turn.now.steady;
-    const std::size_t entries = page->writes().size();
-    tools_.transfers.answered(now, peer_, entries, peer_pressure_milli_);
-    next_page_at_ = now + tools_.transfers.pause_after_page(now, peer_, entries, page->bytes(), page->bytes_on_wire());
-    if (load_ == nullptr) return apply(turn, page, 0);
-    if (!is_large_ && entries != 0) {
-        is_large_ = page->bytes() / entries * keys_to_load_ >= tools_.loads.bytes_least;
-        if (!is_large_) {
-            give_up_loading();
-            return apply(turn, page, 0);
-        }
+    // Only the first page of a large range is opened on the event loop, because its entries reveal the range's size.
+    if (load_ == nullptr || entry_bytes_ == 0) {
+        if (auto opened = page->open(); !opened) return finish(turn, opened);
+        if (!page->writes().empty()) entry_bytes_ = page->bytes() / page->writes().size();
+        if (entry_bytes_ * keys_to_load_ < tools_.loads.bytes_least) give_up_loading();
+    }
+    if (load_ == nullptr) {
+        const Result<void> noted = note_page(turn, *page);
+        return noted ? apply(turn, page, 0) : finish(turn, noted);
     }
     const bool fetches_more = !is_complete() && !load_->is_full();
-    steps_running_ = 1u + (entries != 0 ? 1 : 0) + (fetches_more ? 1 : 0);
-    if (entries != 0)
-        load_->add(turn, page, [self = shared_from_this()](const port::Turn& later, const Result<void>& added) {
-            self->has_load_failed_ = !added;
-            self->step_ended(later);
-        });
+    steps_running_ = fetches_more ? 2 : 1;
     if (fetches_more) request_page(turn);
-    step_ended(turn);
+    load_->add(turn, page, [self = shared_from_this(), page](const port::Turn& later, const Result<void>& added) {
+        self->has_load_failed_ = !added || !self->note_page(later, *page);
+        self->step_ended(later);
+    });
+}
+
+/// Lets the hybrid clock and the pacing see a page that has been opened.
+Result<void> FetchEntries::note_page(const port::Turn& turn, const FetchedPage& page) {
+    for (const View entry : page.latest_entries())
+        if (auto observed = tools_.entries.check(turn, task_->table, entry); !observed) return observed;
+    const Instant now = turn.now.steady;
+    const std::size_t entries = page.writes().size();
+    tools_.transfers.answered(now, peer_, entries, peer_pressure_milli_);
+    next_page_at_ = now + tools_.transfers.pause_after_page(now, peer_, entries, page.bytes(), page.bytes_on_wire());
+    return {};
 }
 
 void FetchEntries::apply(const port::Turn& turn, const std::shared_ptr<FetchedPage>& page, unsigned tries) {

@@ -39,11 +39,11 @@ private:
     void open_load();
     void give_up_loading();
     void request_page(const port::Turn& turn);
-    Result<void> heard(const wire::Message* message, std::vector<TokenRange> asked);
+    Result<void> heard(const port::Turn& turn, const wire::Message* message, std::vector<TokenRange> asked);
     /// Continues once the request for a page and the loading of the previous page have both ended.
     void step_ended(const port::Turn& turn);
-    void open_page(const port::Turn& turn);
-    void page_opened(const port::Turn& turn, const std::shared_ptr<FetchedPage>& page, const Result<void>& outcome);
+    void take_page(const port::Turn& turn);
+    Result<void> note_page(const port::Turn& turn, const FetchedPage& page);
     void apply(const port::Turn& turn, const std::shared_ptr<FetchedPage>& page, unsigned tries);
     void committed(const port::Turn& turn, const Result<void>& outcome);
     void finish(const port::Turn& turn, const Result<void>& outcome);
@@ -59,7 +59,7 @@ private:
     unsigned steps_running_ = 0;
 
     std::uint64_t keys_to_load_ = 0;  ///< This is 0 if pages are applied.
-    bool is_large_ = false;           ///< The first page has shown that the range is worth loading.
+    std::size_t entry_bytes_ = 0;     ///< The average size of an entry, once a page has been opened.
     std::shared_ptr<RangeLoad> load_;
     Position load_began_;
     bool has_load_failed_ = false;

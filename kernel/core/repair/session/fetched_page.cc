@@ -9,9 +9,8 @@
 
 namespace ashlar::repair {
 
-FetchedPage::FetchedPage(const wire::FetchResponse& response, TableId table, std::vector<TokenRange> asked)
-    : table_(table),
-      asked_(std::move(asked)),
+FetchedPage::FetchedPage(const wire::FetchResponse& response, Rules rules)
+    : rules_(std::move(rules)),
       received_(response.compressed.block),
       decoded_bytes_(response.compressed.decoded_bytes),
       is_consistent_(received_.empty() ? decoded_bytes_ == 0 : decoded_bytes_ != 0 && response.lines.empty()) {
@@ -24,7 +23,7 @@ FetchedPage::FetchedPage(const wire::FetchResponse& response, TableId table, std
     };
     writes_.reserve(response.lines.size());
     for (const wire::ScanLine& line : response.lines)
-        writes_.push_back(Write{EntryKey{line.token, table, keep(line.key)}, keep(line.entry)});
+        writes_.push_back(Write{EntryKey{line.token, rules_.table, keep(line.key)}, keep(line.entry)});
 }
 
 Result<void> FetchedPage::decompress() {
@@ -33,17 +32,19 @@ Result<void> FetchedPage::decompress() {
         return fail(Code::corrupt, "a replica sent a compressed page that is damaged");
     writes_.reserve(lines.size());
     for (const wire::ScanLine& line : lines)
-        writes_.push_back(Write{EntryKey{line.token, table_, line.key}, line.entry});
+        writes_.push_back(Write{EntryKey{line.token, rules_.table, line.key}, line.entry});
     return {};
 }
 
-Result<void> FetchedPage::open(const tables::LoadedResolver& resolver, WallTime now, Duration clock_skew) {
+Result<void> FetchedPage::open() {
+    if (is_open_) return {};
+    const auto& [table, asked, resolver, now, clock_skew] = rules_;
     if (decoded_bytes_ != 0 || !is_consistent_)
         if (auto restored = decompress(); !restored) return restored;
     Reading reading;
     for (const Write& write : writes_) {
         const Token token = write.key.token;
-        if (!base::holds_any(asked_, {token, token}))
+        if (!base::holds_any(asked, {token, token}))
             return fail(Code::corrupt, kit::text("a replica sent token ", token, ", which was not requested"));
         if (auto valid = resolver.resolver->check(write.entry); !valid) return valid;
         bytes_ += sizeof(Token) + write.key.key.size() + write.entry.size();
@@ -54,6 +55,7 @@ Result<void> FetchedPage::open(const tables::LoadedResolver& resolver, WallTime 
             if (latest.stamp < version.wall) latest = {version.wall, write.entry};
         }
     }
+    is_open_ = true;
     return {};
 }
 

@@ -13,13 +13,23 @@ namespace ashlar::repair {
 
 class FetchedPage {
 public:
-    /// Copies the response to a request for the sorted ranges in `asked`.
-    FetchedPage(const wire::FetchResponse& response, TableId table, std::vector<TokenRange> asked);
+    /// What the entries are checked against.
+    struct Rules {
+        TableId table;
+        std::vector<TokenRange> asked;  ///< The requested ranges, in order.
+        tables::LoadedResolver resolver;
+        WallTime now;
+        Duration clock_skew;
+    };
+
+    /// Copies the entries of the response.
+    FetchedPage(const wire::FetchResponse& response, Rules rules);
     FetchedPage(const FetchedPage&) = delete;
     FetchedPage& operator=(const FetchedPage&) = delete;
 
-    /// Fails with corrupt unless every entry is valid and lies in a requested range.
-    Result<void> open(const tables::LoadedResolver& resolver, WallTime now, Duration clock_skew);
+    /// Fails with corrupt unless every entry is valid and lies in a requested range. Once it has succeeded, further
+    /// calls do nothing.
+    Result<void> open();
 
     // After open().
     std::span<const Write> writes() const { return writes_; }
@@ -36,8 +46,8 @@ private:
     };
     Result<void> decompress();
 
-    TableId table_;
-    std::vector<TokenRange> asked_;
+    Rules rules_;
+    bool is_open_ = false;
     Bytes received_;               ///< The compressed block, or else the keys and entries.
     std::uint32_t decoded_bytes_;  ///< This is 0 if the page was not compressed.
     bool is_consistent_;           ///< The response has its entries in only one form.

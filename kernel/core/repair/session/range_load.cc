@@ -14,18 +14,22 @@ constexpr unsigned load_commit_tries_most = 12'000;
 
 }  // namespace
 
-void RangeLoad::add(const port::Turn& turn, std::shared_ptr<const FetchedPage> page, Done done) {
+void RangeLoad::add(const port::Turn& turn, std::shared_ptr<FetchedPage> page, Done done) {
     if (task_->stopped) return done(turn, PeerStep::stopped());
     if (slot_ == nullptr) slot_ = tools_.loads.take_slot(tools_.limits);
     if (slot_ == nullptr)
         return tools_.requests.later(turn, load_slot_pause, [self = shared_from_this(), page, done](const auto& later) {
             self->add(later, page, done);
         });
-    if (added_.entries == 0) added_.tokens.first = page->writes().front().key.token;
-    added_.tokens.last = page->writes().back().key.token;
-    added_.entries += page->writes().size();
-    added_.bytes += page->bytes();
-    auto work = base::work_of([self = shared_from_this(), page] { return self->load_->add(page->writes()); });
+    auto work = base::work_of([self = shared_from_this(), page]() -> Result<void> {
+        if (auto opened = page->open(); !opened || page->writes().empty()) return opened;
+        Added& added = self->added_;
+        if (added.entries == 0) added.tokens.first = page->writes().front().key.token;
+        added.tokens.last = page->writes().back().key.token;
+        added.entries += page->writes().size();
+        added.bytes += page->bytes();
+        return self->load_->add(page->writes());
+    });
     tools_.works.start(turn, port::WorkQueue::background_read, std::move(work), std::move(done));
 }
 

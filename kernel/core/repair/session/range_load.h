@@ -23,9 +23,9 @@ public:
     RangeLoad(RoundTools& tools, std::shared_ptr<Task> task, std::unique_ptr<BulkLoad> load)
         : tools_(tools), task_(std::move(task)), load_(std::move(load)) {}
 
-    /// Adds an opened page that has entries. The first page waits while too many other loads hold memory.
-    void add(const port::Turn& turn, std::shared_ptr<const FetchedPage> page, Done done);
-    /// Call it only between two other calls.
+    /// Opens a page and adds its entries. The first page waits while too many other loads hold memory.
+    void add(const port::Turn& turn, std::shared_ptr<FetchedPage> page, Done done);
+    // These two must not be called while a page is being added.
     bool is_full() const { return load_->is_full(); }
     const Added& added() const { return added_; }
     /// Makes the entries visible and durable, unless the round has been stopped.

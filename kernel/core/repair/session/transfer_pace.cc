@@ -34,6 +34,11 @@ std::size_t TransferPace::window(NodeId peer) {
     return has_clients ? std::min<std::size_t>(of.window.window(), short_page_entries) : of.window.window();
 }
 
+std::size_t TransferPace::window_of_load(NodeId peer, std::size_t entry_bytes) {
+    const std::size_t one_step = base::BackgroundPace::step_bytes / std::max(entry_bytes, entry_cost);
+    return pace_.has_guarantee() ? std::max(window(peer), one_step) : window(peer);
+}
+
 void TransferPace::answered(Instant now, NodeId peer, std::size_t entries, std::uint32_t pressure_milli) {
     Peer& of = peers_[peer];
     of.pressure_milli = pressure_milli;

@@ -24,6 +24,8 @@ public:
 
     /// How many entries may be in flight at once between this node and the peer.
     std::size_t window(NodeId peer);
+    /// The same for a page that worker threads put into a bulk load, whose entries have about this size.
+    std::size_t window_of_load(NodeId peer, std::size_t entry_bytes);
     /// Records a peer's response to a request for this many entries, and how busy the peer reports to be.
     void answered(Instant now, NodeId peer, std::size_t entries, std::uint32_t pressure_milli);
     /// Records that a page was transferred, and returns how long to wait before the next page. The guaranteed rate
