@@ -56,6 +56,7 @@ private:
         switch (step.kind) {
             case Kind::none:
             case Kind::delete_claims:
+            case Kind::delete_pods:
                 return;
             case Kind::scale:
                 for (int ordinal = count; ordinal < step.replicas; ++ordinal)
