@@ -30,6 +30,8 @@ constexpr Duration wait_for_a_megabyte = milliseconds(170), data_wait_most = sec
 /// The copies of the data that may move in 24 hours, in thousandths. The rest of three copies is left for growth beyond
 /// the day's largest size, which is never refused.
 constexpr std::uint64_t moved_a_day_milli = 2700;
+/// A node that has run for less than a day leaves more, because it may not have seen the day's peak.
+constexpr std::uint64_t moved_on_first_day_milli = 2000;
 /// Less data than this costs too little to need a budget.
 constexpr std::uint64_t budgeted_bytes_least = 1'000'000'000;
 
@@ -104,7 +106,7 @@ bool can_afford_removal(const CapacityHistory& history, std::uint32_t wanted) {
         largest = std::max(largest, resize.from);
     }
     for (std::uint32_t size = wanted; size < largest; ++size) total += moved_milli(size, size + 1);
-    return total <= moved_a_day_milli;
+    return total <= (history.covers_a_day() ? moved_a_day_milli : moved_on_first_day_milli);
 }
 
 /// Computes the advice for a data centre or cluster. It tests the conditions in docs/scaling.md until one applies.

@@ -110,6 +110,10 @@ void CapacityHistory::learn_about_disks(const CapacitySample& load) {
     }
 }
 
+bool CapacityHistory::covers_a_day() const {
+    return !minutes_.empty() && minutes_.back().at - minutes_.front().at >= day;
+}
+
 bool CapacityHistory::is_dearer(const CapacitySample& now, std::uint64_t percent) const {
     if (!before_) return false;
     const std::uint64_t cost_then = work_milli(before_->sample) * std::max<std::uint64_t>(now.requests, 1);

@@ -39,6 +39,7 @@ public:
     };
     /// The changes of the last 24 hours.
     const std::deque<Resize>& resizes() const { return resizes_; }
+    bool covers_a_day() const;
 
     /// The load and the number of nodes just before that number last changed.
     struct Before {

@@ -279,14 +279,21 @@ TEST(ScalingRules, ARemovalThatHurtIsUndoneAndNotRepeatedUntilTheTrafficFalls) {
 TEST(ScalingRules, NodesAreKeptOnceTheDaysBudgetOfMovedDataIsSpent) {
     AdvisedGroup east = idle_nodes(4);
     // Each change moves a quarter of a copy, and the budget must cover the way back too.
-    for (int removals = 0; removals < 5; ++removals) {
-        east.pass(hours(1));
-        expect_size(east, AdviceState::ample, 3);
-        resize(east, 3);
-        east.pass(seconds(60));
-        resize(east, 4);
-    }
-    east.pass(hours(18));
+    const auto count_removals = [](AdvisedGroup& group) {
+        int out = 0;
+        for (group.pass(hours(1)); out < 10 && group.advice().state == AdviceState::ample; group.pass(hours(1))) {
+            resize(group, 3);
+            group.pass(seconds(60));
+            resize(group, 4);
+            ++out;
+        }
+        return out;
+    };
+    AdvisedGroup just_started = east;
+    EXPECT_EQ(count_removals(just_started), 4);
+    east.pass(hours(24));
+    EXPECT_EQ(count_removals(east), 5);
+    east.pass(hours(17));
     expect(east, AdviceState::steady,
            "4 nodes are kept, because scaling has moved much data in the last 24 h: 5% busy, data fills 1% of the "
            "fullest disk");
