@@ -166,7 +166,7 @@ class NoRoom(Autoscaled):
 
     def test_a_cluster_that_wants_six_pods_and_has_room_for_four_stays_available_and_grows_once_there_is_room(self):
         self.ok("kubectl", "cordon", "machine-4", "machine-5")
-        self.install("--set", AUTOSCALING)
+        self.install("--set", AUTOSCALING.replace("--machine-time=1s", "--machine-time=20s"))
         load = self.start_load(HIGH)
         wait_until("the pod that has room", lambda: len(self.served()) == 4, 4 * PATIENCE_S)
         wait_until("the reason", lambda: "cannot grow, because Kubernetes has not scheduled ashlar-4 (0/6 nodes are available" in self.status())
@@ -174,7 +174,7 @@ class NoRoom(Autoscaled):
 
         # Each operation begins while a pod is waiting for a machine.
         self.wait_for_a_pod_without_room()
-        members = {name: pod for name, pod in self.pods().items() if name != "ashlar-4"}
+        members = {name: pod for name, pod in self.pods().items() if name in self.racks()}
         self.ok("kubectl", "rollout", "restart", "statefulset/ashlar")
         self.wait_for_replacement(members)
         self.assertIn("withdrawing the pods from ashlar-4 on, because a rollout is in progress", self.told())

@@ -7,8 +7,9 @@
 namespace ashlar::cli::kubernetes {
 namespace {
 
-/// The lower bounds of the three periods. Provisioning a volume counts as scheduling, and pulling the image as joining.
-constexpr std::int64_t least_schedule_patience_s = 30, least_join_patience_s = 5 * 60, least_pause_s = 60;
+/// How long a pod may at least take to get a machine after a rejection, to get a volume, and to start and join.
+constexpr std::int64_t least_rejected_s = 4, least_unscheduled_s = 30, least_unjoined_s = 5 * 60;
+constexpr std::int64_t least_pause_s = 60;
 /// If the cluster has not been observed for this long, a node may have joined and been force-removed unnoticed.
 constexpr std::int64_t unobserved_s = 60;
 
@@ -34,10 +35,13 @@ std::string disturbance_of(const Release& release, const ScaleFacts& facts) {
     return {};
 }
 
+bool is_rejected(const Pod& pod, const StatefulSet& set) {
+    return pod.phase == Pod::Phase::missing ? set.is_observed : !pod.has_machine() && !pod.why.empty();
+}
+
 NewPods::NewPods(Release release, std::int64_t machine_time_s)
     : release_(std::move(release)),
-      schedule_patience_s_(std::max(machine_time_s, least_schedule_patience_s)),
-      join_patience_s_(std::max(machine_time_s, least_join_patience_s)),
+      machine_time_s_(machine_time_s),
       pause_s_(std::max(machine_time_s, least_pause_s)) {}
 
 void NewPods::observe(const ScaleFacts& facts, bool is_wanted, std::int64_t now) {
@@ -51,7 +55,7 @@ void NewPods::observe(const ScaleFacts& facts, bool is_wanted, std::int64_t now)
         const bool has_machine = spare.pod.has_machine();
         const bool goes_on =
             before != waits_.end() && before->second.has_machine == has_machine && (can_join || !spare.status);
-        waits[ordinal] = {has_machine, goes_on ? before->second.since : now};
+        waits[ordinal] = {has_machine, goes_on ? before->second.since : now, is_rejected(spare.pod, facts.set)};
     }
     waits_ = std::move(waits);
 
@@ -73,7 +77,10 @@ void NewPods::observe(const ScaleFacts& facts, bool is_wanted, std::int64_t now)
 
 bool NewPods::is_overdue(int ordinal, std::int64_t now) const {
     const Wait& wait = waits_.at(ordinal);
-    return now - wait.since >= (wait.has_machine ? join_patience_s_ : schedule_patience_s_);
+    const std::int64_t least_s = wait.has_machine   ? least_unjoined_s
+                                 : wait.is_rejected ? least_rejected_s
+                                                    : least_unscheduled_s;
+    return now - wait.since >= std::max(machine_time_s_, least_s);
 }
 
 std::string NewPods::describe(int ordinal, const SparePod& spare) const {

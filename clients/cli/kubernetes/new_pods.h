@@ -20,6 +20,9 @@ namespace ashlar::cli::kubernetes {
 /// Describes why a member's pod is being replaced, or returns an empty string if none is.
 std::string disturbance_of(const Release& release, const ScaleFacts& facts);
 
+/// Whether Kubernetes has tried to create or to schedule the pod, and has failed.
+bool is_rejected(const Pod& pod, const StatefulSet& set);
+
 class NewPods {
 public:
     struct Withdrawal {
@@ -51,6 +54,7 @@ private:
     struct Wait {
         bool has_machine = false;
         std::int64_t since = 0;
+        bool is_rejected = false;
     };
     struct Setback {
         int ordinal = 0;  ///< The first pod that has failed.
@@ -61,7 +65,7 @@ private:
     bool is_overdue(int ordinal, std::int64_t now) const;
 
     Release release_;
-    std::int64_t schedule_patience_s_, join_patience_s_, pause_s_;
+    std::int64_t machine_time_s_, pause_s_;
     std::map<int, Wait> waits_;  ///< For each pod that may be withdrawn.
     std::set<int> fresh_claims_;
     std::optional<Setback> setback_;

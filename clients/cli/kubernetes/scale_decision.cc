@@ -172,8 +172,7 @@ ScaleStep ScaleDecision::await_new_pods(const ScaleFacts& facts) const {
     for (const auto& [ordinal, spare] : facts.spare) {
         if (spare.pod.has_machine()) continue;
         ScaleStep out = hold("waiting, because " + new_pods_.describe(ordinal, spare));
-        // A pod that the scheduler has not rejected may merely be new.
-        if (!spare.pod.why.empty()) out.problem = cannot_grow(new_pods_.describe(ordinal, spare));
+        if (is_rejected(spare.pod, facts.set)) out.problem = cannot_grow(new_pods_.describe(ordinal, spare));
         return out;
     }
     if (const auto down = down_members(facts.seen->nodes); !down.empty())

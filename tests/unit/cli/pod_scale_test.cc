@@ -147,7 +147,7 @@ TEST_F(PodScaling, ReportsAnObstacleOnlyWhileTheClusterNeedsMoreNodes) {
     begin(3, "short", 4);
     add_pods(4, false);
     facts.spare[3].pod = {Pod::Phase::missing};
-    EXPECT_EQ(settle(0), 4);
+    EXPECT_NE(next(0).problem, "");
     EXPECT_EQ(settle(300), 3);
     EXPECT_NE(next(301).problem.find("has not created db-3 (check the namespace's quota"), std::string::npos);
     begin(3, "steady", 3);
