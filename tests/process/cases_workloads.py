@@ -58,6 +58,11 @@ class Workloads(unittest.TestCase):
         self.assertIn("300 keys / 100 keys, p99: ", ran.stdout)
         self.assertEqual(ran.stdout.count(", 0 failed"), 2)
 
+    def test_the_join_benchmark_adds_a_node_while_clients_write(self):
+        document = self.document("workloads/join.py", *TINY, "--rate", "20")
+        self.assertEqual((document["valid"], document["during"]["failed"]), (True, 0))
+        self.assertGreater(document["join"]["receiver_written_bytes"], 300 * 1000)
+
     def test_a_benchmark_run_that_finds_values_missing_is_reported_as_invalid(self):
         ran = run("workloads/steady.py", *TINY, "--json", "--parts", "large", "--ttl", "1s", "--settle", "0", "--rate", "100", "--seconds", "2",
                   "--baseline-keys", "0")
