@@ -21,14 +21,31 @@ constexpr std::size_t plans_remembered = 32;
 /// Limits the plans that wait for the worker thread, because each holds a copy of the cluster metadata.
 constexpr std::size_t drafts_max = 32;
 
-/// Names the members whose disks hang, because they can store neither a cluster change nor the data of a rebalancing.
-std::string hung_disks_text(const ledger::Agreed& state, const member::Members& members) {
+/// Names the members that pass the test, followed by the singular or the plural ending. It is empty if there are none.
+template <class Test>
+std::string members_text(const ledger::Agreed& state, const member::Members& members, const char* singular,
+                         const char* plural, const Test& test) {
     std::vector<std::string> names;
     for (const Member& member : state.members())
-        if (members.disk_hangs(member.node)) names.push_back(members.entry(member.node)->name);
+        if (members.state(member.node) != PeerState::down && test(*members.entry(member.node)))
+            names.push_back(members.entry(member.node)->name);
     if (names.empty()) return {};
     std::ranges::sort(names);
-    return kit::text(kit::joined(names), names.size() == 1 ? " has a disk that hangs" : " have disks that hang");
+    return kit::joined(names) + (names.size() == 1 ? singular : plural);
+}
+
+/// Names the members whose disks hang, because they can store neither a cluster change nor the data of a rebalancing.
+std::string hung_disks_text(const ledger::Agreed& state, const member::Members& members) {
+    return members_text(state, members, " has a disk that hangs", " have disks that hang",
+                        [](const wire::RosterEntry& entry) { return entry.has(wire::Alarm::disk_hangs); });
+}
+
+/// Names the members that have no room for the data that they must receive. A full disk does not hinder a sender.
+std::string full_disks_text(const ledger::Agreed& state, const member::Members& members) {
+    return members_text(state, members, " cannot receive its data because its disk is full",
+                        " cannot receive their data because their disks are full", [](const wire::RosterEntry& entry) {
+                            return entry.has(wire::Alarm::disk_full) && balance::cannot_receive(entry);
+                        });
 }
 
 }  // namespace
@@ -323,23 +340,25 @@ void RingChanges::pump(const port::Turn& turn) {
     const bool is_moving = move.any() && !move.paused;
     if (std::exchange(estimated_plan_, move.plan) != move.plan || !is_moving) estimate_.reset();
     if (!is_moving) return;
-    // Give no estimate while a node that must receive data is down.
-    for (const member::MemberStatus& seen : parts_.members.standings())
-        if (seen.state == PeerState::down && seen.entry->filling_milli + seen.entry->refilling_milli != 0 &&
-            std::ranges::count(agreed().ring.members, seen.entry->node, &Member::node) != 0)
+    for (const Member& member : agreed().ring.members) {
+        const wire::RosterEntry* entry = parts_.members.entry(member.node);
+        if (entry == nullptr) continue;
+        const std::uint32_t left_milli = entry->filling_milli + entry->refilling_milli;
+        // Give no estimate while a node that must receive data is down or cannot store it.
+        if ((left_milli != 0 && parts_.members.state(member.node) == PeerState::down) ||
+            balance::cannot_receive(*entry))
             return estimate_.reset();
-    for (const Member& member : agreed().ring.members)
-        if (const wire::RosterEntry* entry = parts_.members.entry(member.node))
-            estimate_.observe(observed_at_, member.node, entry->filling_milli + entry->refilling_milli);
+        estimate_.observe(observed_at_, member.node, left_milli);
+    }
 }
 
 /// The estimate follows the progress of the rebalancing. Until there is some, it rests on the rate of earlier ones.
 void RingChanges::estimate_time_left(RingReport& report) const {
     const TransferRate rate = transfer_rate(parts_.members.standings());
     if (rate.is_measured) report.measured_bytes_per_second = rate.bytes_per_second;
-    if (!agreed().move.any() || agreed().move.paused) return;
+    if (report.partitions_moving == 0 || report.paused) return;
     report.seconds = estimate_.seconds_left(observed_at_);
-    if (report.seconds != 0 || estimate_.most_left_milli() == 0 || mover_.has_down_member()) return;
+    if (report.seconds != 0 || estimate_.most_left_milli() == 0 || mover_.is_held_up()) return;
     std::uint64_t stored = 0;
     for (const Member& member : agreed().members())
         if (const wire::RosterEntry* entry = parts_.members.entry(member.node)) stored += entry->data_bytes;
@@ -359,9 +378,11 @@ RingReport RingChanges::status() const {
     out.paused = progress.paused;
     estimate_time_left(out);
     out.waits_for = progress.waits_for;
-    // Name hung disks first, because the node that the rebalancing waits for may itself be waiting for one of them.
-    if (const std::string hung = hung_disks_text(agreed(), parts_.members); agreed().move.any() && !hung.empty())
-        out.waits_for = hung + (out.waits_for.empty() ? "" : "; " + out.waits_for);
+    // Name failing disks first, because the node that the rebalancing waits for may itself be waiting for one of them.
+    for (const std::string& disks :
+         {full_disks_text(agreed(), parts_.members), hung_disks_text(agreed(), parts_.members)})
+        if (agreed().move.any() && !disks.empty())
+            out.waits_for = disks + (out.waits_for.empty() ? "" : "; " + out.waits_for);
     for (const std::string& table : balance::unplaced_tables(agreed(), parts_.replicators))
         out.warnings.push_back(
             kit::text("table '", table, "' has no replicas in the new ring: ", balance::unplaced_table_advice(table)));

@@ -1,8 +1,10 @@
 """Rebalancing beside client writes: the new replicas get those writes as they happen, and estimates follow measured rates."""
 
 import os
+import subprocess
 import unittest
 
+from cases_disk import fill_up, mount
 from cases_elastic import ChangingCluster, PatientTraffic
 from client import *  # noqa: F403
 from harness import SANITIZER, wait_until
@@ -54,6 +56,29 @@ class BesideWrites(ChangingCluster):
             daemon.terminate()
         with self.cluster.store(1) as store:
             self.assertEqual(lost(store, before + during + traffic.acknowledged, ALL), [])
+
+
+class FullReceiver(ChangingCluster):
+    def test_the_status_names_a_full_disk_instead_of_a_time_and_the_move_ends_once_there_is_room(self):
+        keys = [b"key-%04d" % number for number in range(500)]
+        put_all(self.cluster, keys)
+        disk = mount(64)
+        self.addCleanup(os.rmdir, disk)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=False)
+        joining = self.add_node("n4", node__data_directory=disk + "/data", storage_engine__lsm__disk_reserve_bytes="16 MiB")
+        planned = self.planned("--join", "n4")
+        fill_up(disk, 8 << 20)
+        wait_until("n4 to notice", lambda: "the disk is full" in joining.log())
+        self.ashlar("cluster", "commit", planned["plan"])
+
+        def names_the_disk():
+            status = self.ashlar("cluster", "status")
+            return status["waits_for"].startswith("n4 cannot receive its data because its disk is full") and "seconds_left" not in status
+        wait_until("the status to name the disk and give no estimate", names_the_disk)
+        os.remove(os.path.join(disk, "others"))
+        self.wait_moved("four nodes share the data")
+        with self.cluster.store(1) as store:
+            self.assertEqual(lost(store, keys, ALL), [])
 
 
 @unittest.skipIf(SANITIZER != "none", "it moves much data, along the same paths as BesideWrites")

@@ -40,6 +40,11 @@ bool lingers(const ledger::Agreed& state) {
 
 }  // namespace
 
+bool cannot_receive(const wire::RosterEntry& entry) {
+    return entry.refilling_milli + entry.filling_milli != 0 &&
+           (entry.has(wire::Alarm::disk_full) || entry.has(wire::Alarm::disk_hangs));
+}
+
 NodeId RingMover::driver() {
     if (std::exchange(voters_of_, agreed().epoch()) != agreed().epoch()) voters_ = agreed().voters();
     for (const NodeId voter : voters_)
@@ -118,8 +123,8 @@ void RingMover::extend_joint_limit() {
 }
 
 void RingMover::measure_transfer(Instant now, std::uint32_t missing_milli, const StorageEngine& engine) {
-    const bool is_held_up = missing_milli != 0 && (agreed().move.paused || has_down_member());
-    receive_rate_.observe(now, missing_milli, is_held_up, [&engine] {
+    const bool is_waiting = missing_milli != 0 && (agreed().move.paused || is_held_up());
+    receive_rate_.observe(now, missing_milli, is_waiting, [&engine] {
         const std::optional<TableSizes> sizes = engine.table_sizes();
         if (!sizes) return engine.stats().disk_bytes;
         std::uint64_t bytes = 0;
@@ -129,10 +134,11 @@ void RingMover::measure_transfer(Instant now, std::uint32_t missing_milli, const
     parts_.members.self().received_bytes_per_second = receive_rate_.bytes_per_second();
 }
 
-bool RingMover::has_down_member() const {
+bool RingMover::is_held_up() const {
     return std::ranges::any_of(agreed().members(), [this](const Member& member) {
-        return parts_.members.state(member.node) == PeerState::down &&
-               !std::ranges::binary_search(agreed().move.dead, member.node);
+        if (std::ranges::binary_search(agreed().move.dead, member.node)) return false;
+        return parts_.members.state(member.node) == PeerState::down ||
+               cannot_receive(*parts_.members.entry(member.node));
     });
 }
 

@@ -29,6 +29,9 @@ struct MoveProgress {
     std::string waits_for;  ///< Why partitions cannot advance, or empty if they can.
 };
 
+/// Whether a node has data to receive, but its disk is full or hangs.
+bool cannot_receive(const wire::RosterEntry& entry);
+
 class RingMover {
 public:
     /// Proposes an edit of the cluster metadata. `dead` lists the members that the change force-removes.
@@ -52,8 +55,9 @@ public:
     MoveProgress progress() const;
     /// Measures the rate at which this node receives data, and gossips it. Call this about once a second.
     void measure_transfer(Instant now, std::uint32_t missing_milli, const StorageEngine& engine);
-    /// Whether a member that has not been force-removed is down, which can hold up any transfer.
-    bool has_down_member() const;
+    /// Whether a member is down or cannot store what it receives, either of which can hold up any transfer. Members
+    /// that were force-removed do not count.
+    bool is_held_up() const;
     const Parts& parts() const { return parts_; }
     /// Edits `state` so that it begins the rebalancing that gives a table these replicas.
     Result<void> move_replicas(ledger::Agreed& state, TableId table, const Replication& replication) const;
