@@ -24,7 +24,10 @@ summary('portable', is_portable, bool_yn: true)
 
 if is_portable
   foreach name, archive : archives
-    differing += {name: declare_dependency(dependencies: [differing[name].partial_dependency(compile_args: true, includes: true), archive])}
+    # The linker would export the symbols that a system library uses too, as libsystemd does those of LZ4. It agrees to hide them only if it
+    # has to resolve that library's symbols, and so finds the system's own copy.
+    differing += {name: declare_dependency(dependencies: [differing[name].partial_dependency(compile_args: true, includes: true), archive],
+      link_args: ['-Wl,--exclude-libs,lib@0@.a'.format(name), '-Wl,--no-allow-shlib-undefined'])}
   endforeach
   # The omissions are linked whole, so that they take precedence over what libzmq itself defines.
   differing += {'zmq': declare_dependency(dependencies: differing['zmq'], link_whole: static_library('zmq-omissions', 'zmq_omissions.cc'))}

@@ -77,6 +77,9 @@ class Metrics(unittest.TestCase):
         self.assertEqual(cli("table", "create", "copy", "--mirror-target").returncode, 0)
         self.addCleanup(cli, "table", "drop", "copy", "--yes")
         wait_until("the lag of a mirror", lambda: any(name == "ashlar_mirror_stopped" for name, _ in metrics(self.cluster.daemons[2])))
+        with Operator(self.cluster.daemons[2].admin_port) as operator:
+            operator.change_ring(admin.ChangeRingRequest(action="note", autoscale=admin.AutoscaleNote(sentences={"": "a problem"}, lasts_s=30)))
+        wait_until("the autoscaler's problem", lambda: any(name == "ashlar_autoscaler_problem_info" for name, _ in metrics(self.cluster.daemons[2])))
         names = {name for name, _ in metrics(self.cluster.daemons[2])}
         self.assertNotIn("ashlar_plugin_value", names, "a counter has no description, or a bad one: see Meter::metric")
         for path in (DASHBOARD, RULES):
