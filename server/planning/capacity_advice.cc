@@ -201,8 +201,8 @@ private:
         if (!is_lacking(average) || out.lasted < (is_lacking(now_) ? short_for_ : worth_following_)) return out;
         const std::uint32_t needed = need_.at_target(out.load), size = need_.after_growth(out.load);
         // The margin alone does not justify another round of racks.
-        out.wanted = std::max(needed > have_ ? std::max(in_steps(needed), size - size % out_.step) : 0, least_);
-        out.wanted = std::min(out.wanted, std::max(2 * have_, in_steps(have_ + 1)));
+        out.wanted = needed > have_ ? std::max(in_steps(needed), size - size % out_.step) : 0;
+        out.wanted = std::max(std::min(out.wanted, std::max(2 * have_, in_steps(have_ + 1))), least_);
         return out;
     }
 
@@ -282,6 +282,15 @@ private:
         return history_.is_dearer(now_, 50 * (before->have + have_) / std::max(before->have, 1u));
     }
 
+    /// Whether the fullest disk is no emptier for the nodes that were added last, although the nodes hold less data on
+    /// average. Other files are then filling that disk.
+    bool freed_no_space(const Shortage& lack) const {
+        const auto& before = history_.before();
+        if (!before || before->have >= have_ || need_.scarcest(lack.load) != NodeResource::space) return false;
+        return now_.space_milli >= before->sample.space_milli &&
+               now_.data_bytes / have_ < before->sample.data_bytes / std::max(before->have, 1u) / 10 * 9;
+    }
+
     /// Sets the advised size, and returns the reason for it.
     std::string advise_growth(const Shortage& lack) {
         out_.wanted = lack.wanted;
@@ -314,6 +323,10 @@ private:
                                       " for ", time_text(lack.lasted), " (scaling up is advised after ",
                                       time_text(short_for_), condition, ")"));
         }
+        if (least_ <= have_ && freed_no_space(lack))
+            return conclude(State::no_relief,
+                            kit::text("adding the last ", unit(), " did not help: ", need_.cause(lack.load),
+                                      ". Look for other files on that disk, or run: ashlar cluster plan balance"));
         if (least_ <= have_ && brought_no_relief(lack)) {
             const auto& before = *history_.before();
             return conclude(State::no_relief,

@@ -253,6 +253,12 @@ class AutoscaleOfFourNodes(ScalingCluster):
         self.assertEqual(self.members(), ["n1", "n2", "n3"])
         self.assertFalse(os.path.exists(returned))
 
+    def test_the_only_node_that_the_autoscaler_knows_is_not_removed(self):
+        self.admin = "127.0.0.1:%d" % self.cluster.daemons[3].admin_port
+        self.run_autoscale("--max-nodes", "9", "--scale-up-after", "5s", "--scale-down-after", "5s", "--machine-time", "0s", "--every", "1")
+        wait_until("the reason in the status", lambda: "--admin names no other node" in self.ashlar("status"), 3 * PATIENCE_S)
+        self.assertEqual(self.members(), ["n1", "n2", "n3", "n4"])
+
     def test_a_node_that_has_left_is_kept_until_the_backup_that_reads_it_has_ended(self):
         began, resume = self.workspace.file("began"), self.workspace.file("resume")
         backup = subprocess.Popen([command_of(BUILD), "--admin", self.admin, "backup", "create", "--transfers", "1", "--to-command",

@@ -23,6 +23,7 @@ std::string memory_text(const Memory& memory, std::int64_t now, std::int64_t tim
     for (const auto& [name, broken] : memory.broken)
         begin("broken", broken.where, broken.since)
             << std::quoted(name) << ' ' << static_cast<int>(broken.state) << '\n';
+    for (const std::string& name : memory.removals) begin("removal", {}, now) << std::quoted(name) << '\n';
     return out.str();
 }
 
@@ -45,6 +46,7 @@ Memory memory_of(const std::string& text, std::int64_t now, std::int64_t time_of
         bool is_hopeless = false;
         using State = Memory::Broken::State;
         if (kind == "order" && is_own) out.orders[word] = {where, time, false};
+        if (kind == "removal") out.removals.insert(word);
         if (kind == "rack" && in >> number >> is_hopeless) out.racks[where] = {number, time, is_hopeless, word};
         if (kind == "broken" && is_own && in >> number && number >= 0 &&
             number <= static_cast<int>(State::was_returned))

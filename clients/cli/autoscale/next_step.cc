@@ -9,7 +9,7 @@
 namespace ashlar::cli::autoscale {
 namespace {
 
-/// If a removed node is still up this long after its machine was released, the release is repeated.
+/// The release of a removed node's machine is repeated after this time if it has failed or the node is still up.
 constexpr std::int64_t stops_within_s = 30 * 60;
 /// How long to wait before acting on two new nodes with the same name. They may be one node that has restarted with an
 /// empty disk and a new ID, whose old ID gossip still remembers.
@@ -49,7 +49,7 @@ Step remove_step(const Seen& seen, const std::string& name) {
 /// the machines of removed nodes. Returns an empty string if nothing stands in the way.
 std::string obstacle_to_growth(const Seen& seen, const thrift::CapacityAdvice& advice, const Rules& rules,
                                const std::vector<std::string>& idle) {
-    if (!is_short(advice)) return {};
+    if (!is_short(advice)) return stall_of(seen);
     const std::string limit = "--max-nodes is " + std::to_string(rules.most);
     if (advice.have >= rules.most) return limit;
     if (!advice.down.empty()) return "these nodes are down: " + kit::joined(advice.down);
@@ -76,6 +76,22 @@ Step Autoscale::added(const std::string& node, bool well, const std::string& how
     Step out;
     out.sentence = machines_.ended(node, well, how, now);
     return out;
+}
+
+void Autoscale::returned(const std::string& node, bool well, std::int64_t now) {
+    machines_.returned(node, well, now);
+    if (const auto release = returned_.find(node); release != returned_.end()) release->second.has_failed = !well;
+}
+
+Memory Autoscale::memory() const {
+    Memory out = machines_.memory();
+    out.removals = removals_;
+    return out;
+}
+
+void Autoscale::recall(Memory memory) {
+    removals_ = std::exchange(memory.removals, {});
+    machines_.recall(std::move(memory));
 }
 
 void Autoscale::look_for_twins(const Seen& seen, std::int64_t now) {
@@ -112,8 +128,10 @@ std::vector<std::string> Autoscale::find_waiting(const thrift::CapacityAdvice& a
 /// Finds the autoscaler's machines whose nodes have left the ring. They are detected from the cluster's state, because
 /// the removal may have been requested before this autoscaler started.
 void Autoscale::find_leaving(const Seen& seen, std::int64_t now) {
-    std::erase_if(returned_,
-                  [&](const auto& one) { return now - one.second >= stops_within_s || is_in_use(seen, one.first); });
+    std::erase_if(returned_, [&](const auto& one) {
+        const auto& [name, release] = one;
+        return is_in_use(seen, name) || (!release.has_failed && now - release.since >= stops_within_s);
+    });
     for (const thrift::NodeStanding& node : seen.nodes) {
         // Skip nodes that were never in a ring (epoch 0). Also skip force-removed nodes, because the operator decides
         // what happens to their machines.
@@ -121,17 +139,10 @@ void Autoscale::find_leaving(const Seen& seen, std::int64_t now) {
         if (!machines_.is_awaited(node.name) && !is_in_use(seen, node.name) && !returned_.contains(node.name))
             leaving_.insert(node.name);
     }
+    if (seen.moves) return;
+    removals_.clear();
     // A node whose name is in use again is not leaving: its removal was cancelled, or a new machine has the name.
-    if (!seen.moves) std::erase_if(leaving_, [&](const std::string& name) { return is_in_use(seen, name); });
-}
-
-/// Whether the machine of a node that has left is kept for a program that is connected to it, such as a backup. It is
-/// not kept if it uses up a part of --max-nodes that the data centre needs in order to grow.
-bool Autoscale::is_kept(const Seen& seen, const thrift::CapacityAdvice& advice, const std::string& name) const {
-    const auto is_here = [&](const auto& node) { return node.name == name && is_in(node, advice.datacentre); };
-    if (!seen.attended.contains(name) || std::ranges::none_of(seen.nodes, is_here)) return false;
-    const Lack lack = lack_of(seen, advice);
-    return !is_short(advice) || lack.machines >= lack.nodes;
+    std::erase_if(leaving_, [&](const std::string& name) { return is_in_use(seen, name); });
 }
 
 /// Releases the machines of removed nodes once rebalancing has finished, they hold no hints and nothing uses them.
@@ -142,36 +153,34 @@ void Autoscale::release_removed(const Seen& seen, std::int64_t now, std::vector<
         const bool is_needed = std::ranges::any_of(seen.nodes, [&](const auto& node) {
             return node.name == *at && (node.hints_kept != 0 || node.epoch > seen.epoch);
         });
-        const auto keeps = [&](const thrift::CapacityAdvice& advice) { return is_kept(seen, advice, *at); };
-        if (seen.moves || is_needed || std::ranges::any_of(seen.advice, keeps)) {
+        if (seen.moves || is_needed || seen.attended.contains(*at)) {
             ++at;
             continue;
         }
         out.push_back(remove_step(seen, *at));
-        returned_[*at] = now;
+        returned_[*at] = {out.back(), now};
         at = leaving_.erase(at);
+    }
+    for (auto& [name, release] : returned_) {
+        if (now - release.since < stops_within_s) continue;
+        release.since = now;
+        out.push_back(release.step);
     }
 }
 
-/// Cancels the removal of a node that is needed again, even if another autoscaler requested it. This is possible
-/// because a leaving node is still a member and serves requests.
+/// Cancels the autoscaler's own removal of a node that is needed again. This is possible because a leaving node is
+/// still a member and serves requests. An operator's plan is never cancelled.
 bool Autoscale::cancel_removal(const Seen& seen, std::vector<Step>& out) {
-    const auto is_ours = [&](const std::string& name) {
-        return leaving_.contains(name) || std::ranges::any_of(seen.nodes, [&](const thrift::NodeStanding& node) {
-                   return node.name == name && is_own_name(node);
-               });
-    };
+    const auto is_ours = [this](const std::string& name) { return removals_.contains(name); };
     for (const thrift::CapacityAdvice& advice : seen.advice) {
-        // The autoscaler never shrinks a cluster below --min-nodes. If the cluster is smaller than that, an operator
-        // must have requested the removal, so do not cancel it.
-        if (advice.have < rules_.least || std::min(advice.wanted, rules_.most) <= advice.have ||
-            std::ranges::none_of(advice.leaving, is_ours))
+        if (std::min(advice.wanted, rules_.most) <= advice.have || std::ranges::none_of(advice.leaving, is_ours))
             continue;
         Step step;
         step.kind = Step::Kind::cancel;
         step.datacentre = advice.datacentre;
         // The step is repeated until it succeeds, but logged only once.
-        if (logged_[advice.datacentre].insert(advice.sentence).second) step.sentence = advice.sentence;
+        const std::string sentence = "keeping " + kit::joined(advice.leaving) + ", because the load has risen again";
+        if (logged_[advice.datacentre].insert(sentence).second) step.sentence = sentence;
         out.push_back(std::move(step));
         return true;
     }
@@ -196,6 +205,8 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
         std::set<std::string> taken = given_up_;
         taken.merge(machines_.awaited());
         taken.merge(machines_.set_aside());
+        for (const auto& [name, release] : returned_)
+            if (release.has_failed) taken.insert(name);
         std::string name = free_name(seen, advice.datacentre, taken);
         // A broken machine is one whose node never appeared. If the broken machines use up the rest of --max-nodes,
         // request one of their names again instead of a new name. The add command then starts a machine only if the
@@ -383,8 +394,14 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
             parts.push_back(
                 "will not replace " + kit::joined(dead) +
                 ", because several nodes being down may indicate a network partition: restart or force-remove them");
+        const auto is_here = [&advice](const Step& step) {
+            return advice.datacentre.empty() || step.datacentre == advice.datacentre;
+        };
+        for (const auto& [name, release] : returned_)
+            if (release.has_failed && is_here(release.step))
+                parts.push_back("could not release the machine of " + name + " and will try again: see its log");
         for (const std::string& name : leaving_)
-            if (is_kept(seen, advice, name))
+            if (seen.attended.contains(name) && is_here(remove_step(seen, name)))
                 parts.push_back("keeps the machine of " + name +
                                 ", which has left, while a backup or another program is connected to its admin port");
         if (const auto refusal = refusals_.find(advice.datacentre); refusal != refusals_.end())
@@ -404,7 +421,9 @@ void Autoscale::notice_restore(const Seen& seen, std::int64_t now, std::vector<S
     log_once(out, "", "the cluster has returned to an earlier ring, as after a restore: continuing with that ring");
     epoch_ = seen.epoch;
     older_since_.reset();
-    leaving_.clear();  // The restored members may lack the data that these nodes have handed over.
+    // The restored members may lack the data that these nodes have handed over.
+    leaving_.clear();
+    std::erase_if(returned_, [](const auto& one) { return one.second.has_failed; });
 }
 
 std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {

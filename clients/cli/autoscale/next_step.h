@@ -25,6 +25,7 @@ struct Rules {
     bool adds = false;       ///< There is a command that starts a machine.
     std::int64_t replace_dead_after = 0;  ///< Seconds of downtime before a node is replaced. 0 means never.
     bool returns = false;                 ///< There is a command that releases a machine.
+    std::int64_t machine_time = 0;        ///< Seconds that a machine usually takes to start.
 };
 
 struct Step {
@@ -47,21 +48,24 @@ struct Step {
 
 class Autoscale {
 public:
-    explicit Autoscale(const Rules& rules) : rules_(rules), machines_(rules.returns) {}
+    explicit Autoscale(const Rules& rules) : rules_(rules), machines_(rules.returns, rules.machine_time) {}
 
     /// Returns the steps that are due. A step that only logs a message is not repeated while its cause lasts.
     std::vector<Step> next(const Seen& seen, std::int64_t now);
     /// Records the end of the add command for this machine. `how` is a text such as "with exit code 3 after 12 s".
     Step added(const std::string& node, bool well, const std::string& how, std::int64_t now);
     /// Records the end of the command that releases this machine.
-    void returned(const std::string& node, bool well, std::int64_t now) { machines_.returned(node, well, now); }
+    void returned(const std::string& node, bool well, std::int64_t now);
     /// Forgets an add step that was not carried out, as in a dry run.
     void forget(const std::string& node) { machines_.forget(node); }
     /// Records the epoch of a committed ring change. Reports from nodes with an older ring are then ignored.
     void agreed(std::int64_t epoch) { epoch_ = std::max(epoch_, epoch); }
     bool is_outdated(const Seen& seen) const { return seen.epoch < epoch_; }
     /// Records that the node's removal has been committed.
-    void leaves(const std::string& node) { leaving_.insert(node); }
+    void leaves(const std::string& node) {
+        leaving_.insert(node);
+        removals_.insert(node);
+    }
     /// Records that the dead node's forced removal has been committed.
     void gave_up(const std::string& dead) {
         given_up_.insert(dead);
@@ -73,9 +77,9 @@ public:
     /// Returns a message for `ashlar status` about each data centre in which scaling has failed. Call this after
     /// carrying out the steps of next().
     std::map<std::string, std::string> troubles(const Seen& seen, std::int64_t now) const;
-    const Memory& memory() const { return machines_.memory(); }
+    Memory memory() const;
     /// Restores the state of an earlier autoscaler. Call this before the first next().
-    void recall(Memory memory) { machines_.recall(std::move(memory)); }
+    void recall(Memory memory);
 
 private:
     /// Describes how many nodes a data centre lacks, where they should go, and why.
@@ -91,13 +95,18 @@ private:
         std::string datacentre;
         std::set<std::string> nodes;  ///< Their node IDs.
     };
+    /// The release of a removed node's machine.
+    struct Release {
+        Step step;
+        std::int64_t since = 0;
+        bool has_failed = false;
+    };
     void notice_restore(const Seen& seen, std::int64_t now, std::vector<Step>& out);
     void look_for_twins(const Seen& seen, std::int64_t now);
     std::vector<std::string> find_waiting(const thrift::CapacityAdvice& advice, std::int64_t now,
                                           std::vector<Step>& out);
     void find_leaving(const Seen& seen, std::int64_t now);
     void note_silent(const Seen& seen, std::int64_t now);
-    bool is_kept(const Seen& seen, const thrift::CapacityAdvice& advice, const std::string& name) const;
     void release_removed(const Seen& seen, std::int64_t now, std::vector<Step>& out);
     bool cancel_removal(const Seen& seen, std::vector<Step>& out);
     bool order(const Seen& seen, const thrift::CapacityAdvice& advice, const Lack& lack, std::size_t waiting,
@@ -116,12 +125,13 @@ private:
     OrderedMachines machines_;
     std::map<std::string, Twins> twins_;  ///< By node name.
     std::set<std::string> leaving_;
+    std::set<std::string> removals_;                      ///< See Memory::removals.
     std::map<std::string, std::int64_t> unneeded_since_;  ///< For the autoscaler's machines that are waiting to join.
     /// For each member that is down, the time at which it was last heard from.
     std::map<std::string, std::int64_t> silent_since_;
-    std::set<std::string> given_up_;                ///< Force-removed nodes, whose machines may still exist.
-    std::map<std::string, std::int64_t> returned_;  ///< When each removed node's machine was released.
-    std::map<std::string, std::string> refusals_;   ///< The latest rejected step, by data centre.
+    std::set<std::string> given_up_;               ///< Force-removed nodes, whose machines may still exist.
+    std::map<std::string, Release> returned_;      ///< By node name.
+    std::map<std::string, std::string> refusals_;  ///< The latest rejected step, by data centre.
     /// The messages that were already logged and must not be repeated, by data centre.
     std::map<std::string, std::set<std::string>> logged_;
     std::optional<std::int64_t> older_since_;  ///< Since when all running nodes have had a ring before `epoch_`.

@@ -83,6 +83,12 @@ std::set<std::string> find_attended(const Session& session, const std::vector<th
     return out;
 }
 
+std::string find_only_contact(const Session& session, const Seen& seen) {
+    const auto node = std::ranges::find(seen.nodes, seen.responder, &thrift::NodeStanding::name);
+    if (node == seen.nodes.end() || each_node(session.admin_route.endpoints).size() > 1) return {};
+    return node->machine.empty() ? node->name : node->machine;
+}
+
 Result<thrift::ChangeRingResponse> change(Session& session, const thrift::ChangeRingRequest& asked) {
     thrift::ChangeRingRequest request = asked;
     request.__set_timeout_ms(agree_ms);
@@ -101,8 +107,13 @@ Result<Seen> see(Session& session, const thrift::CapacityRules& rules) {
     if (!ring) return ring.failure();
     auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
     if (!status) return status.failure();
-    return Seen{ring->advice, status->nodes, !ring->plan.empty() || ring->partitions_moving != 0,
-                std::min(ring->epoch, status->epoch), status->removed};
+    return Seen{.advice = ring->advice,
+                .nodes = status->nodes,
+                .moves = !ring->plan.empty() || ring->partitions_moving != 0,
+                .epoch = std::min(ring->epoch, status->epoch),
+                .is_from_former_member = status->removed,
+                .is_paused = ring->paused,
+                .responder = status->name};
 }
 
 Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, Return give_back)
@@ -111,7 +122,7 @@ Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, R
       log_(std::move(log_line)),
       give_back_(std::move(give_back)),
       next_(Rules{wanted.most, wanted.rules.least, !wanted.add_command.empty(), wanted.replace_dead_after_s,
-                  !wanted.remove_command.empty()}),
+                  !wanted.remove_command.empty(), wanted.rules.machine_time_s}),
       clocks_(now(), time_of_day()) {}
 
 Result<Seen> Operator::poll() {
@@ -141,6 +152,7 @@ std::optional<Seen> Operator::look() {
     if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
     if (!seen->moves) seen->attended = find_attended(session_, seen->nodes);
     machines_ = WholeMachines(*seen);
+    only_contact_ = find_only_contact(session_, *seen);
     const std::vector<Step> steps = next_.next(machines_.seen(), now());
     if (wanted_.dry_run) {
         log_dry_run(steps);
@@ -242,6 +254,9 @@ void Operator::change_members(const Step& step) {
     thrift::ChangeRingRequest request;
     request.action = "plan";
     const bool leaves = step.kind == Step::Kind::leave;
+    if (leaves && std::ranges::count(step.nodes, only_contact_) != 0)
+        return next_.refused(step.datacentre,
+                             only_contact_ + " cannot be removed, because --admin names no other node: add one");
     for (const std::string& name : step.nodes)
         (leaves ? request.leave : request.join).push_back(machines_.word_for(name));
     if (!step.dead.empty()) request.dead = {machines_.word_for(step.dead)};
@@ -257,10 +272,9 @@ void Operator::change_members(const Step& step) {
                           : step.nodes.empty() ? " cannot be force-removed: "
                                                : " cannot be added: ";
     if (!planned) {
-        // Transient failures, such as a conflict with another autoscaler's plan, are logged but not shown in the
-        // status.
+        // A conflict with another plan passes by itself, so it is logged but not shown in the status.
         const std::string sentence = node + refused + planned.failure().sentence;
-        if (planned.failure().error_code != thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) return log_line(sentence);
+        if (planned.failure().error_code == thrift::g_ashlar_constants.ERROR_CONFLICT) return log_line(sentence);
         return next_.refused(step.datacentre, sentence);
     }
     next_.agreed(planned->epoch);

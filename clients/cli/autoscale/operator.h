@@ -63,7 +63,8 @@ private:
     LogWriter log_;
     Return give_back_;
     Autoscale next_;
-    WholeMachines machines_;  ///< The cluster at the last poll.
+    WholeMachines machines_;    ///< The cluster at the last poll.
+    std::string only_contact_;  ///< If --admin names a single node, the name of that node or of its machine.
     /// The monotonic and the wall-clock time at startup. Converting times with this fixed pair ensures that an
     /// unchanged state is always serialised to the same text.
     const std::pair<std::int64_t, std::int64_t> clocks_;

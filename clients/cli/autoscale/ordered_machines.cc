@@ -12,8 +12,7 @@ namespace {
 
 using BrokenState = Memory::Broken::State;
 
-/// After a successful add command, the node has this long to appear in the cluster.
-constexpr std::int64_t patience_s = 15 * 60;
+constexpr std::int64_t patience_least_s = 15 * 60;
 constexpr std::int64_t retry_most_s = 30 * 60;
 /// A rack is avoided after `tries_most` failed attempts to start a machine there. It is also avoided after a single
 /// failed attempt that took `slow_try_s` or longer, because the cluster is short of a node while it waits.
@@ -40,6 +39,9 @@ std::int64_t pause_after(std::int64_t tries) {
 std::string time_text(std::int64_t seconds) {
     return kit::approximate_seconds(seconds < 60 ? seconds : seconds + 30, 60);
 }
+
+OrderedMachines::OrderedMachines(bool returns, std::int64_t machine_time_s)
+    : returns_(returns), patience_s_(std::max(patience_least_s, 2 * machine_time_s)) {}
 
 std::int64_t OrderedMachines::next_try(const Place& where) const {
     const auto rack = memory_.racks.find(where);
@@ -118,7 +120,7 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
     for (auto at = memory_.orders.begin(); at != memory_.orders.end();) {
         const auto& [name, order] = *at;
         const bool has_come = is_in_use(seen, name);
-        if (order.runs || (!has_come && now - order.since < patience_s)) {
+        if (order.runs || (!has_come && now - order.since < patience_s_)) {
             ++at;
             continue;
         }
@@ -126,7 +128,7 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
             memory_.racks.erase(order.where);
         } else {
             const std::string why =
-                name + " is still not waiting to join " + time_text(patience_s) + " after its add command";
+                name + " is still not waiting to join " + time_text(patience_s_) + " after its add command";
             out.push_back(why + fail(order, why, now) + (returns_ ? "" : ". Check that machine's log, then stop it"));
             // Backdate the record, so that to_return() releases the machine at once instead of waiting.
             memory_.broken[name] = {order.where, BrokenState::runs_on, now - retry_most_s};

@@ -41,12 +41,15 @@ struct Memory {
     std::map<std::string, Order> orders;  ///< By node name.
     std::map<Place, Rack> racks;
     std::map<std::string, Broken> broken;  ///< By node name.
+    /// The nodes whose removal the autoscaler has committed, until that rebalancing ends.
+    std::set<std::string> removals;
 };
 
 class OrderedMachines {
 public:
-    /// `returns` says whether there is a command that releases a machine.
-    explicit OrderedMachines(bool returns) : returns_(returns) {}
+    /// `returns` says whether there is a command that releases a machine, and `machine_time_s` is how long a machine
+    /// usually takes to start.
+    OrderedMachines(bool returns, std::int64_t machine_time_s);
 
     /// Chooses the rack for the next machine: `wished`, or else the one with the fewest nodes, so that replicas stay
     /// apart. Racks that keep failing come last. Returns nothing if the chosen rack may not be retried yet.
@@ -95,6 +98,7 @@ private:
     std::map<Place, int> count_nodes(const Seen& seen, const std::string& datacentre) const;
 
     bool returns_;
+    std::int64_t patience_s_;  ///< After a successful add command, the node has this long to appear in the cluster.
     Memory memory_;
 };
 

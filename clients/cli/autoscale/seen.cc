@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "kit/given_name.h"
+#include "kit/joined.h"
 
 namespace ashlar::cli::autoscale {
 
@@ -38,6 +39,15 @@ bool is_dead(const Seen& seen, const thrift::NodeStanding& node) {
            (!seen.moves || std::ranges::any_of(seen.advice, [&](const thrift::CapacityAdvice& advice) {
                return std::ranges::count(advice.down, node.name) != 0;
            }));
+}
+
+std::string stall_of(const Seen& seen) {
+    if (!seen.moves) return {};
+    if (seen.is_paused) return "rebalancing is paused: run `ashlar cluster resume`";
+    std::vector<std::string> dead;
+    for (const thrift::NodeStanding& node : seen.nodes)
+        if (is_dead(seen, node)) dead.push_back(node.name);
+    return dead.empty() ? "" : "rebalancing needs these nodes that are down: " + kit::joined(dead);
 }
 
 bool reaches_majority(const std::vector<thrift::NodeStanding>& nodes) {

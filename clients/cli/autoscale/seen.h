@@ -18,6 +18,8 @@ struct Seen {
     bool is_from_former_member = false;  ///< The responding node has left the cluster.
     /// The names of the nodes, or of their machines, that have left but are still attended (see is_attended).
     std::set<std::string> attended = {};
+    bool is_paused = false;      ///< An operator has paused the rebalancing.
+    std::string responder = {};  ///< The name of the responding node.
 };
 
 /// Whether a program other than the one that has asked for this status is connected to the node's admin port. A backup
@@ -36,6 +38,9 @@ bool is_member(const Seen& seen, const std::string& name);
 /// Whether the node is a member that is down and blocks ring changes. This excludes a force-removed node, which stays a
 /// member until its partitions have moved.
 bool is_dead(const Seen& seen, const thrift::NodeStanding& node);
+/// Explains why a rebalancing cannot finish by itself, or returns an empty string. The autoscaler can do nothing else
+/// until it has finished.
+std::string stall_of(const Seen& seen);
 /// Whether most of the members are up, as far as the node that lists them can tell.
 bool reaches_majority(const std::vector<thrift::NodeStanding>& nodes);
 /// Whether no running node knows a newer ring than the one that has responded.

@@ -28,6 +28,14 @@ std::string cannot_grow(const std::string& why) {
     return "the cluster cannot grow, because " + why;
 }
 
+/// Waits for something that usually takes seconds, and is therefore a problem only while the cluster lacks nodes.
+ScaleStep wait_for(const std::string& what, const thrift::CapacityAdvice* advice) {
+    ScaleStep out = hold("waiting for " + what);
+    if (advice != nullptr && autoscale::is_short(*advice))
+        out.problem = cannot_grow("the autoscaler is " + out.sentence);
+    return out;
+}
+
 /// Whether the advice leaves it open that more nodes are needed. It has no figures just after a change of the ring.
 bool may_need_nodes(const thrift::CapacityAdvice& advice) {
     return advice.state == "short" || advice.state == "rising" || advice.state == "moving" || advice.state == "blocked";
@@ -129,14 +137,13 @@ ScaleStep ScaleDecision::delete_claims() const {
         ScaleKind::delete_claims, "deleting the claims of " + kit::joined(pods), 0, {vacated_.begin(), vacated_.end()}};
 }
 
-ScaleStep ScaleDecision::while_moving(const thrift::CapacityAdvice& advice, const Nodes& nodes) const {
-    const bool is_ours = std::ranges::any_of(nodes, [&](const auto& node) {
+ScaleStep ScaleDecision::while_moving(const thrift::CapacityAdvice& advice, const autoscale::Seen& seen) const {
+    const bool is_ours = std::ranges::any_of(seen.nodes, [&](const auto& node) {
         return decommissioned_.contains(node.node) && std::ranges::count(advice.leaving, node.name) != 0;
     });
     if (is_ours && std::min(advice.wanted, most_) > advice.have)
         return {ScaleKind::cancel, "keeping " + kit::joined(advice.leaving) + ", because the load has risen again"};
-    if (!advice.down.empty())
-        return hold("waiting for rebalancing, which needs these nodes that are down: " + kit::joined(advice.down));
+    if (const std::string stall = autoscale::stall_of(seen); !stall.empty()) return trouble(hold(cannot_grow(stall)));
     return hold("waiting for rebalancing to finish");
 }
 
@@ -239,21 +246,18 @@ ScaleStep ScaleDecision::decide(const ScaleFacts& facts, std::int64_t now) {
             hold("waiting for an upgrade or a rollback, whose job " + release_.name + "-shrink has not ended"));
     // A pod must not be requested again while its predecessor and its claim are being deleted.
     if (!facts.set.is_observed) return {};
-    if (facts.set.existing > count)
-        return hold("waiting for the pods from " + release_.pod(count) + " on to terminate");
-
     const thrift::CapacityAdvice* advice = facts.seen ? find_advice(release_, *facts.seen) : nullptr;
+    if (facts.set.existing > count)
+        return wait_for("the pods from " + release_.pod(count) + " on to terminate", advice);
     if (advice == nullptr) {
         // The first ring cannot form with fewer pods than the minimum.
         if (count >= least_) return hold("waiting for a member of the cluster to respond");
         return {ScaleKind::scale, kit::text("raising the number of pods to the minimum of ", least_), least_};
     }
     if (!vacated_.empty()) return delete_claims();
-    if (facts.seen->moves) return while_moving(*advice, facts.seen->nodes);
-    // Growth comes first, because a pod whose node has left takes the place of a new one.
-    const bool must_grow = advice->have < least_ || (autoscale::is_short(*advice) && advice->have < most_);
+    if (facts.seen->moves) return while_moving(*advice, *facts.seen);
     for (const auto& [ordinal, pod] : facts.spare)
-        if (!must_grow && pod.status && has_left(*pod.status) && autoscale::is_attended(*pod.status))
+        if (pod.status && has_left(*pod.status) && autoscale::is_attended(*pod.status))
             return trouble(hold("keeping " + release_.pod(ordinal) +
                                 ", which has left, while a backup or another program is connected to its admin port"));
     if (auto step = release_pods(facts)) return *step;
@@ -265,7 +269,7 @@ ScaleStep ScaleDecision::decide(const ScaleFacts& facts, std::int64_t now) {
             return node.name == name && decommissioned_.contains(node.node);
         });
         if (pod.status ? !is_forming(*pod.status) : was_ours)
-            return hold("waiting for " + name + " to confirm that it has left and has delivered its hints");
+            return wait_for(name + " to confirm that it has left and has delivered its hints", advice);
     }
     if (auto step = grow(facts, *advice, now)) return *step;
     return facts.spare.empty() ? shrink(facts, *advice) : await_new_pods(facts);

@@ -51,7 +51,7 @@ private:
     std::optional<ScaleStep> release_pods(const ScaleFacts& facts) const;
     ScaleStep await_new_pods(const ScaleFacts& facts) const;
     ScaleStep delete_claims() const;
-    ScaleStep while_moving(const thrift::CapacityAdvice& advice, const Nodes& nodes) const;
+    ScaleStep while_moving(const thrift::CapacityAdvice& advice, const autoscale::Seen& seen) const;
     std::optional<ScaleStep> grow(const ScaleFacts& facts, const thrift::CapacityAdvice& advice,
                                   std::int64_t now) const;
     ScaleStep shrink(const ScaleFacts& facts, const thrift::CapacityAdvice& advice) const;

@@ -328,5 +328,29 @@ TEST(CapacityAdvice, AFluctuatingLoadTriggersNoScaling) {
     }
 }
 
+TEST(CapacityAdvice, StopsGrowingForADiskThatOtherFilesKeepFull) {
+    AdvisedGroup east(3);
+    east.other_files = 89 * gigabyte;
+    east.pass(seconds(300));
+    EXPECT_EQ(east.advice().state, AdviceState::lacking);
+    east.add();
+    for (server::CapacityNode& node : east.group.nodes) node.data_bytes = 7 * gigabyte + gigabyte / 2;
+    east.other_files = 92 * gigabyte;
+    east.pass(seconds(3600));
+    EXPECT_EQ(east.advice().state, AdviceState::no_relief) << east.advice().sentence;
+    // The cluster still grows with its data.
+    east.other_files = 0;
+    for (server::CapacityNode& node : east.group.nodes) node.data_bytes = 95 * gigabyte;
+    east.pass(seconds(300));
+    EXPECT_EQ(east.advice().state, AdviceState::lacking);
+}
+
+TEST(CapacityAdvice, ReachesARaisedMinimumInOnePlan) {
+    AdvisedGroup east(3);
+    east.rules.least = 8;
+    east.pass(seconds(300));
+    EXPECT_EQ(east.advice().wanted, 8u);
+}
+
 }  // namespace
 }  // namespace ashlar::balance

@@ -43,7 +43,7 @@ struct AdvisedGroup {
             entry.busy_milli = node.busy_milli;
             entry.requests = static_cast<std::uint32_t>((requests + i) / entries.size());
             entry.data_bytes = node.data_bytes;
-            entry.disk_free_bytes = disk == 0 ? 0 : disk - node.data_bytes;
+            entry.disk_free_bytes = disk == 0 ? 0 : disk - node.data_bytes - (i == 0 ? other_files : 0);
             if (node.reports_resources) entry.resources = resources;
             if (!node.hot_key.empty()) entry.hot_key = {TableId{1}, "key", false, 1000, hot_milli};
             nodes.push_back({node.is_down ? nullptr : &entry, 1, entry.disk_free_bytes});
@@ -69,6 +69,7 @@ struct AdvisedGroup {
     wire::ResourceUse resources{.is_reported = true};  ///< The same for every node.
     std::uint32_t hot_milli = 0;                       ///< The hot key's share at the nodes that have one.
     std::uint64_t disk = 100 * gigabyte;
+    std::uint64_t other_files = 0;  ///< On the disk of the first node.
     std::uint64_t requests = 10'000;
     Instant now{1'000'000'000};
 };

@@ -1,6 +1,7 @@
 // Tests the autoscaler's decisions in individual scenarios.
 #include <gtest/gtest.h>
 
+#include "autoscale/memory.h"
 #include "autoscale_scene.h"
 
 namespace ashlar::cli::autoscale {
@@ -184,18 +185,71 @@ TEST(Autoscale, CancelsTheRemovalOfANodeThatIsNeededAgain) {
     east.seen.moves = true;
     east.set_advice("moving", 3, 4);
     east.seen.advice[0].leaving = {"east-4"};
-    east.seen.advice[0].sentence = "needs 4 nodes, and east-4 is leaving";
-    EXPECT_EQ(scale.next(east.seen, 15).at(0).sentence, "needs 4 nodes, and east-4 is leaving");
+    EXPECT_EQ(scale.next(east.seen, 15).at(0).sentence, "keeping east-4, because the load has risen again");
     const std::vector<Step> steps = scale.next(east.seen, 30);
     ASSERT_EQ(steps.size(), 1u) << "nobody has agreed yet";
     EXPECT_EQ(steps[0].kind, Kind::cancel);
     EXPECT_EQ(steps[0].sentence, "") << "once";
-    // A new autoscaler also cancels the removal, although another instance or an earlier run started it.
-    EXPECT_EQ(Autoscale({.most = 9}).next(east.seen, 0).at(0).kind, Kind::cancel);
-    EXPECT_TRUE(Autoscale({.most = 3}).next(east.seen, 0).empty());
-    EXPECT_TRUE(Autoscale({.most = 9, .least = 4}).next(east.seen, 0).empty()) << "people let it go";
-    east.seen.nodes[3].name = east.seen.advice[0].leaving[0] = "shop-4";
-    EXPECT_TRUE(Autoscale({.most = 9}).next(east.seen, 0).empty()) << "people know why";
+    const auto after_restart = [&](std::int32_t most) {
+        Autoscale next({.most = most});
+        next.recall(memory_of(memory_text(scale.memory(), 30, 1000), 0, 1010));
+        return next.next(east.seen, 0);
+    };
+    EXPECT_EQ(after_restart(9).at(0).kind, Kind::cancel);
+    EXPECT_TRUE(after_restart(3).empty());
+}
+
+TEST(Autoscale, NeverCancelsAnOperatorsPlan) {
+    East east(4);
+    Autoscale scale({.most = 9, .least = 3});
+    // The autoscaler has removed the same node before, and that removal was cancelled.
+    scale.leaves("east-4");
+    (void)scale.next(east.seen, 0);
+    east.seen.moves = true;
+    east.set_advice("moving", 3, 4);
+    east.seen.advice[0].leaving = {"east-4"};
+    EXPECT_TRUE(scale.next(east.seen, 15).empty());
+}
+
+TEST(Autoscale, ReportsARebalancingThatCannotFinish) {
+    East east(4);
+    Autoscale scale(growing);
+    east.seen.moves = true;
+    east.set_advice("moving", 4, 4);
+    EXPECT_TRUE(scale.troubles(east.seen, 0).empty());
+    east.seen.is_paused = true;
+    EXPECT_NE(scale.troubles(east.seen, 0).at("east").find("ashlar cluster resume"), std::string::npos);
+    east.seen.is_paused = false;
+    east.seen.nodes[2].state = "down";
+    east.seen.advice[0].down = {"east-3"};
+    EXPECT_NE(scale.troubles(east.seen, 0).at("east").find("down: east-3"), std::string::npos);
+}
+
+TEST(Autoscale, RetriesAndReportsAFailedReleaseEvenIfTheNodeHasStopped) {
+    East east(4);
+    east.seen.nodes[3].member = false;
+    east.seen.nodes[3].epoch = east.seen.epoch = 2;
+    east.set_advice("steady", 3, 3);
+    Autoscale scale({.most = 5, .adds = true, .returns = true});
+    ASSERT_EQ(scale.next(east.seen, 0).at(0).kind, Kind::remove);
+    scale.returned("east-4", false, 5);
+    east.seen.nodes.pop_back();
+    EXPECT_TRUE(scale.next(east.seen, 15).empty());
+    EXPECT_NE(scale.troubles(east.seen, 15).at("east").find("could not release"), std::string::npos);
+    const Step again = scale.next(east.seen, 1800).at(0);
+    EXPECT_TRUE(again.kind == Kind::remove && again.is_own && again.nodes.front() == "east-4");
+    scale.returned("east-4", true, 1805);
+    EXPECT_TRUE(scale.next(east.seen, 7200).empty());
+    EXPECT_TRUE(scale.troubles(east.seen, 7200).empty());
+}
+
+TEST(Autoscale, WaitsLongerForMachinesThatAreKnownToBeSlow) {
+    East east(3);
+    east.set_advice("short", 3, 4);
+    Autoscale scale({.most = 9, .adds = true, .returns = true, .machine_time = 1500});
+    (void)scale.added(scale.next(east.seen, 0).at(0).nodes.front(), true, "", 0);
+    EXPECT_TRUE(scale.next(east.seen, 2900).empty());
+    EXPECT_EQ(std::ranges::count(scale.next(east.seen, 3000), Kind::remove, &Step::kind), 1);
 }
 
 TEST(Autoscale, ReportsOnlyOnceThatADownNodeBlocksScaling) {
@@ -421,7 +475,7 @@ TEST(Autoscale, ReleasesOnlyItsOwnMachinesThatHaveWaitedForHalfAnHourWithoutBein
     for (const Step& step : autoscale.next(east.seen, 7200)) EXPECT_EQ(std::ranges::count(step.nodes, "east-4"), 0);
 }
 
-TEST(Autoscale, AMachineThatABackupReadsIsKeptUnlessItPreventsGrowth) {
+TEST(Autoscale, AMachineThatABackupReadsIsKeptEvenIfItPreventsGrowth) {
     const auto is_released = [](std::int32_t wanted) {
         East east(4);
         east.seen.nodes[3].member = false;
@@ -435,7 +489,7 @@ TEST(Autoscale, AMachineThatABackupReadsIsKeptUnlessItPreventsGrowth) {
     };
     EXPECT_FALSE(is_released(3));
     EXPECT_FALSE(is_released(4));
-    EXPECT_TRUE(is_released(5));
+    EXPECT_FALSE(is_released(5));
 }
 
 }  // namespace

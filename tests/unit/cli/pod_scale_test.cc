@@ -101,7 +101,7 @@ TEST_F(PodScaling, APodBetweenTheMembersThatHasLeftIsNotCounted) {
     EXPECT_EQ(count_after(), 6);
 }
 
-TEST_F(PodScaling, APodThatABackupReadsIsKeptUnlessTheClusterMustGrow) {
+TEST_F(PodScaling, APodThatABackupReadsIsKeptEvenIfTheClusterMustGrow) {
     begin_to_shrink();
     finish_moving();
     thrift::Fact& connections = facts.spare[5].status->counters.emplace_back();
@@ -113,7 +113,25 @@ TEST_F(PodScaling, APodThatABackupReadsIsKeptUnlessTheClusterMustGrow) {
     EXPECT_NE(next().problem, "");
     advice().state = "short";
     advice().wanted = 4;
-    EXPECT_EQ(count_after(), 3);
+    EXPECT_EQ(count_after(), 6);
+    EXPECT_NE(next().problem, "");
+}
+
+TEST_F(PodScaling, APodThatDoesNotTerminateIsAProblemOnlyIfTheClusterMustGrow) {
+    begin(3, "steady", 3);
+    facts.set.existing = 4;
+    EXPECT_EQ(next().problem, "");
+    advice().state = "short";
+    advice().wanted = 6;
+    EXPECT_NE(next().problem.find("db-3"), std::string::npos);
+}
+
+TEST_F(PodScaling, APausedRebalancingIsAProblem) {
+    begin(4, "moving", 4);
+    facts.seen->moves = true;
+    EXPECT_EQ(next().problem, "");
+    facts.seen->is_paused = true;
+    EXPECT_NE(next().problem, "");
 }
 
 TEST_F(PodScaling, WithZonesEachRoundIsScheduledBeforeTheNext) {
@@ -347,6 +365,7 @@ TEST_F(PodScaling, NamesThePodOrNodeThatItIsWaitingFor) {
     EXPECT_EQ(next().sentence, "waiting, because Kubernetes has not scheduled db-4 (0/4 nodes are available)");
     begin_to_shrink();
     advice().down = {"db-5"};
+    nodes()[5].state = "down";
     EXPECT_TRUE(next().sentence.ends_with("down: db-5"));
 }
 
