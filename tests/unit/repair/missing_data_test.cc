@@ -274,6 +274,20 @@ TEST_F(MissingData, OtherReplicasSendNothingAndVerifyNothingWhileANodeFetches) {
     EXPECT_GT(cluster_->at(1).node->facts().convergence.oldest, seconds(8));
 }
 
+TEST_F(MissingData, NothingIsSentToANewMemberWhoseGossipIsLate) {
+    fill();
+    change_ = [](std::uint32_t, wire::Message& message) {
+        if (auto* gossip = std::get_if<wire::GossipDelta>(&message))
+            for (wire::RosterEntry& entry : gossip->entries)
+                if (std::exchange(entry.refilling_milli, 0) != 0) entry.epoch = Epoch{};
+    };
+    wipe();
+    script_.defers_commits = true;
+    const std::uint64_t pushed = cluster_->said("push_entries");
+    rebuild();
+    EXPECT_EQ(cluster_->said("push_entries"), pushed);
+}
+
 TEST_F(MissingData, AReplicaStopsSendingOnceItHearsThatTheReceiverIsMissingData) {
     fill();
     change_ = [](std::uint32_t, wire::Message& message) {

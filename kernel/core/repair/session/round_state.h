@@ -120,10 +120,11 @@ protected:
 
     void end(const port::Turn& turn, const Result<void>& outcome) { std::exchange(done_, nullptr)(turn, outcome); }
     /// Whether the peer gossips that it is being rebuilt or is receiving partitions, and the round may leave that to
-    /// it.
+    /// it. A peer whose gossip has no ring yet is so new that it has not been able to say so.
     bool may_spare_peer() const {
         const wire::RosterEntry* entry = tools_.members.entry(peer_);
-        return task_->spares_filling && entry != nullptr && (entry->filling_milli != 0 || entry->refilling_milli != 0);
+        return task_->spares_filling && entry != nullptr &&
+               (entry->filling_milli != 0 || entry->refilling_milli != 0 || entry->epoch.value == 0);
     }
 
     RoundTools& tools_;
