@@ -21,6 +21,7 @@ from stores import Ashlar, InvalidRun, harness
 
 NEWCOMER = "n4"
 JOIN_SECONDS_MAX = 7200
+AGREE_SECONDS_MAX = 60
 LATENCIES = ("p50_us", "p99_us", "p99_9_us")
 
 
@@ -65,6 +66,16 @@ def join(store: Ashlar, newcomer: Any) -> Figures:
     return {"seconds": round(time.monotonic() - began, 1), "receiver_written_bytes": usage_of([newcomer.process.pid]).since(before).written_bytes}
 
 
+def replicas_agree(store: Ashlar) -> bool:
+    """The last writes of the clients may still be on their way to their third replica, so the comparison is repeated for a while."""
+    deadline = time.monotonic() + AGREE_SECONDS_MAX
+    while time.monotonic() < deadline:
+        with contextlib.suppress(InvalidRun):  # `ashlar verify` fails if the replicas differ.
+            return bool(command(store, "verify")["equal"])
+        time.sleep(1)
+    return False
+
+
 def run(given: argparse.Namespace, document: Figures) -> None:
     data = Data(given.keys or (200_000 if given.quick else 4_400_000), given.value_bytes)
     seconds = given.seconds or (10 if given.quick else 30)
@@ -89,7 +100,7 @@ def run(given: argparse.Namespace, document: Figures) -> None:
         if report["unsent"] > UNSENT_SHARE_MAX * rate * report["seconds"]:
             document["problems"].append(f"the clients could not send {report['unsent']:,} requests in time")
         progress(f"{store.title}: comparing the replicas")
-        if not command(store, "verify")["equal"]:
+        if not replicas_agree(store):
             document["problems"].append("the replicas differ after the join")
 
 
