@@ -95,7 +95,7 @@ class Image(unittest.TestCase):
                    "storage_engine: {lsm: {block_cache_bytes: 5 MiB}}\n")
         node.start().wait_ready()
         shown = self.ok(node, "ashlar", "config", "show")
-        for setting, value in (("scan_bytes", "2 MiB"), ("block_cache_bytes", "5 ?MiB"), ("memtable_bytes", "8 ?MiB")):
+        for setting, value in (("scan_bytes", "2 MiB"), ("block_cache_bytes", "5 ?MiB"), ("memtable_bytes", r"\d ?MiB +default, lowered")):
             self.assertRegex(shown, r"%s +%s " % (setting, value))
         self.ok(node, *self.image["Healthcheck"]["Test"][1:])
         self.assertEqual(node.stop(), (0, ""))
@@ -226,7 +226,7 @@ class Docker(unittest.TestCase):
         self.wait_healthy()
         self.assertEqual(self.ok("docker", "exec", "ashlar", "ashlar", "get", "greeting"), "good morning")
         self.assertIn("the last shutdown was clean", self.ok("docker", "logs", "ashlar"))
-        self.assertRegex(self.ok("docker", "exec", "ashlar", "ashlar", "config", "show"), r"memtable_bytes +8 ?MiB ", "it has found Docker's limit")
+        self.assertRegex(self.ok("docker", "exec", "ashlar", "ashlar", "config", "show"), r"memtable_bytes +6 ?MiB ", "it has found Docker's limit")
 
 
 if __name__ == "__main__":

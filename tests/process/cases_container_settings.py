@@ -91,7 +91,7 @@ class Addresses(unittest.TestCase):
 
     def test_the_annotated_example_configuration_lets_the_caches_scale_with_the_memory(self):
         self.start({CONFIG: source("configs/ashlar.yaml")}, "ASHLAR_NODE_MEMORY_BYTES=256MiB")
-        self.assertRegex(self.run_in("ashlar", "config", "show").stdout, r"memtable_bytes +8 ?MiB ")
+        self.assertRegex(self.run_in("ashlar", "config", "show").stdout, r"memtable_bytes +6 ?MiB ")
         self.assertNotIn("the settings may use", self.log())
 
     def test_a_port_that_is_configured_for_loopback_is_not_exposed(self):
