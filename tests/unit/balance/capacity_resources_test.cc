@@ -157,6 +157,10 @@ TEST(ScarcestResource, ADiskGetsTimeToFreeWhatItHasHandedOver) {
     resize(east, 5);
     EXPECT_EQ(east.most_wanted_in(seconds(1500)), 5u);
     east.pass(seconds(600));
+    expect_size(east, AdviceState::no_relief, 5);
+    // A disk that has been relieved, but not by enough, calls for another node.
+    east.at(2).data_bytes = 75 * gigabyte;
+    east.pass(seconds(60));
     expect_size(east, AdviceState::lacking, 6);
 }
 
