@@ -226,7 +226,8 @@ def part_of_a_crdt_is_not_passed_for_the_whole(t: Trial) -> None:
     for values in (part, []):
         fields: dict[str, Any] = {"degraded": None, "values": values, "achieved": achieved}
         node.does(get=[answer(**fields)], multi_get=[items_with({b"a": fields})])
-        for command in ({"do": "get", "key": "a"}, {"do": "get_many", "keys": ["a"]}):
+        commands: list[dict[str, Any]] = [{"do": "get", "key": "a"}, {"do": "get_many", "keys": ["a"]}]
+        for command in commands:
             said = t.ask(**command, timeout_ms=1500, fails="unavailable")
             expect(said["code"] == contract.CONSTANTS["ERROR_UNAVAILABLE"], f"{command['do']} of {values} gave {said}")
     node.does(get=[answer(degraded=None, achieved=achieved)])

@@ -98,8 +98,10 @@ def node_that_is_behind_is_passed_over(t: Trial) -> None:
     behind = error("NOT_FOUND", epoch=8)
     for node in t.nodes:
         node.epoch = 9
-    for command, call, fields in (("get", "get", {"key": "a"}), ("put", "get", {"key": "a", "value": "new"}),
-                                  ("put", "put", {"key": "a", "value": "new"}), ("put_many", "multi_put", {"items": [["a", "new"]]})):
+    commands: list[tuple[str, str, dict[str, Any]]] = [
+        ("get", "get", {"key": "a"}), ("put", "get", {"key": "a", "value": "new"}),
+        ("put", "put", {"key": "a", "value": "new"}), ("put_many", "multi_put", {"items": [["a", "new"]]})]
+    for command, call, fields in commands:
         before, steps = len(t.calls(call)), in_turn(behind, answer())
         for node in t.nodes:
             node.does(**{call: [steps]})

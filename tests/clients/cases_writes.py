@@ -59,8 +59,10 @@ def lost_write_is_retried_under_last_write_wins(t: Trial) -> None:
     for node in t.nodes:
         node.does(get=[answer(latest_wins=True)])
     t.ask("get", key="a")
-    for command, call, fields in (("save", "put", {"key": "a", "value": "new"}), ("put", "put", {"key": "b", "value": "new"}),
-                                  ("remove", "remove", {"key": "c"}), ("put_many", "multi_put", {"items": [["d", "new"]]})):
+    commands: list[tuple[str, str, dict[str, Any]]] = [
+        ("save", "put", {"key": "a", "value": "new"}), ("put", "put", {"key": "b", "value": "new"}),
+        ("remove", "remove", {"key": "c"}), ("put_many", "multi_put", {"items": [["d", "new"]]})]
+    for command, call, fields in commands:
         before, steps = len(t.calls(call)), in_turn(cut, answer())
         for node in t.nodes:
             node.does(**{call: [steps]})

@@ -74,7 +74,7 @@ struct OwnedAnswer {
     bool stored = false;
     wire::IncrementResult increment;
     std::optional<std::int64_t> sum;  ///< The value of a CRDT counter that a put has incremented.
-    WallTime written{0};  ///< of what was stored, or of the first value that is shown
+    WallTime written{0};              ///< of what was stored, or of the first value that is shown
     Bytes page;
     bool has_page = false;
     port::Failure failure;

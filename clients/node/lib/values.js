@@ -15,7 +15,11 @@ function another(value, wanted) {
     "'text' for strings, 'json' for anything that JSON.stringify accepts, or { encode, decode }")
 }
 
-/** A replacer for JSON.stringify, which would write a Map or a Set as {}. @param {string} _name @param {unknown} value */
+/**
+ * A replacer for JSON.stringify, which would write a Map or a Set as {}.
+ * @param {string} _name
+ * @param {unknown} value
+ */
 function rejectCollections(_name, value) {
   if (value instanceof Map) throw new Rejected('JSON would store a Map as {}: convert it with Object.fromEntries(map)')
   if (value instanceof Set) throw new Rejected('JSON would store a Set as {}: convert it with [...set]')

@@ -86,7 +86,8 @@ std::vector<PoolRule> pool_rules(const Config& config, std::uint64_t memory, boo
          &MemoryPlan::large_bytes},
         // Clients and other nodes each have a budget that may be exceeded by a quarter, and change feeds have one more.
         // A large node gives half as much to bulk loads. The first load counts as background work of the process.
-        sized_by("Scans and change feeds", "limits.scan_bytes", clustered && memory >= gibibyte ? 4 : 3.5, 3 * mebibyte, mebibyte),
+        sized_by("Scans and change feeds", "limits.scan_bytes", clustered && memory >= gibibyte ? 4 : 3.5, 3 * mebibyte,
+                 mebibyte),
         reading_threads("threads.read", 12 * mebibyte),
         reading_threads("threads.background_read", 8 * mebibyte),
         {"Recent request IDs", "", 1, limits.request_id_bytes, 6 * mebibyte, 2 * mebibyte,
