@@ -1,6 +1,6 @@
 #include "mirror/promotion.h"
 
-#include <ranges>
+#include <algorithm>
 
 #include "common/signals.h"
 #include "kit/copy_id.h"
@@ -25,8 +25,10 @@ std::optional<Record> last_note(std::vector<Record> records, const std::string& 
     std::erase_if(records, [term](const Record& one) { return one.term != term; });
     TableState then;
     then.clock_us = end_of_time_us;
-    for (const Progress& one : records | std::views::transform(&Record::progress))
+    for (const Record& record : records) {
+        const Progress& one = record.progress;
         then.clock_us = std::min(then.clock_us, std::max(one.started_us, one.synced_us + one.lag_us));
+    }
     return stored && stored->fork->target_us >= then.clock_us ? stored : promotion_note(std::move(records), then);
 }
 

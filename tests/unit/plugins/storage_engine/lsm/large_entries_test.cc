@@ -1,8 +1,8 @@
 // The memory that the engine needs for large entries.
 #include <malloc.h>
 
+#include <algorithm>
 #include <map>
-#include <ranges>
 
 #include "lsm_stage.h"
 #include "rewrite.h"
@@ -54,8 +54,14 @@ protected:
             EXPECT_TRUE(cursor->entry() == written.at(tokens.back())) << tokens.back();
         }
         if (reverse) std::ranges::reverse(tokens);
-        EXPECT_TRUE(std::ranges::equal(tokens, std::views::keys(written)));
+        EXPECT_EQ(tokens, written_tokens());
         return most - before;
+    }
+
+    std::vector<Token> written_tokens() const {
+        std::vector<Token> out;
+        for (const auto& [token, entry] : written) out.push_back(token);
+        return out;
     }
 
     std::map<Token, Bytes> written;
@@ -86,7 +92,7 @@ TEST_F(LargeEntries, OneThatCannotBeReadAgainFailsTheScanAndHidesNothingElse) {
             ASSERT_LE(++errors, 2u);
     }
     EXPECT_EQ(errors, 2u);
-    EXPECT_TRUE(std::ranges::equal(std::views::keys(written), std::vector<Token>{0, 209, 210}));
+    EXPECT_EQ(written_tokens(), (std::vector<Token>{0, 209, 210}));
 }
 
 TEST_F(LsmTest, ACompactionThatPurgesNothingHoldsNoMemtable) {
