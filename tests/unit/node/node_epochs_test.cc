@@ -88,12 +88,13 @@ TEST(NodeEpochs, ARequestGoesOnWithoutAReplicaThatStaysInAnotherEpoch) {
     make_table_unheard(cluster, "extra");
     // Node 2 is a replica, and node 5 would forward a write to node 1 first.
     for (const std::uint32_t node : {2u, 5u}) {
-        port::Request put = overwriting(std::to_string(node));
+        const std::string value = std::to_string(node);
+        port::Request put = overwriting(value);
         put.consistency = all;
         const Answer written = cluster.call(node, put);
         ASSERT_TRUE(written.ok()) << written.value();
         EXPECT_EQ(written.item.achieved.owners, 2u);
-        EXPECT_EQ(cluster.get(node, "key", all).value(), std::to_string(node));
+        EXPECT_EQ(cluster.get(node, "key", all).value(), value);
     }
     port::Request unheard = TestNode::put_request("key", "value");
     unheard.table = "extra";
