@@ -47,6 +47,7 @@ public:
         for (const OwnedItem& given : is_batch ? std::span(order.items) : std::span(&order.item, 1)) {
             Item item{given.key, given.context, given.has_context, given.overwrite};
             item.at_start = survey(request, item);
+            item.was_doubted = doubts_context(asked, item);
             request.items.push_back(std::move(item));
         }
         return [this, is_batch, at = open_.insert(open_.end(), std::move(request))](const OwnedAnswer& answer) {
@@ -103,6 +104,7 @@ private:
         bool has_context = false;
         bool overwrites = false;
         Survey at_start = {};
+        bool was_doubted = false;  ///< A node judges the context on arrival, and gossip may remove the doubt later.
         std::set<std::uint64_t> offers = {};  ///< The refs of the messages that offer the write to other nodes.
         std::set<NodeId> coordinators = {};   ///< The nodes that were told to coordinate it.
         std::set<NodeId> leaders = {};        ///< In a serial table, the replicas that were asked to lead.
@@ -234,16 +236,13 @@ private:
         head.u8();
         const auto given = request::open_context(item.context, {TableId{head.u32()}, head.u32(), item.key});
         if (!given || given->causal.empty()) return false;
-        const std::vector<member::MemberStatus> members = machine.node()->facts().standings;
         kit::Reader in(given->causal);
         for (kit::ContextCursor seen(in); seen.next();) {
             std::uint64_t highest = seen.base();
             while (const std::uint64_t dot = seen.dot()) highest = dot;
-            const auto is_behind = [&](const member::MemberStatus& member) {
-                return member.entry->node == seen.actor().node && member.entry->counters != 0 &&
-                       member.entry->counters < highest;
-            };
-            if (seen.actor().node != machine.node_id() && std::ranges::any_of(members, is_behind)) return true;
+            const wire::RosterEntry* author = machine.roster_entry(seen.actor().node);
+            const bool is_behind = author != nullptr && author->counters != 0 && author->counters < highest;
+            if (is_behind && seen.actor().node != machine.node_id()) return true;
         }
         return false;
     }
@@ -350,7 +349,8 @@ private:
                 ++unreachable;
         if (error.code == Code::timed_out && !is_deadline_generous(request, at_end.front().is_serial, unreachable))
             return &counts_.short_deadline;
-        if (!holds(has_needed_replicas, request, item, at_end, request.asked) || doubts_context(*request.asked, item))
+        if (!holds(has_needed_replicas, request, item, at_end, request.asked) || item.was_doubted ||
+            doubts_context(*request.asked, item))
             return &counts_.needs_replicas;
         // Only a replica can lead, so a majority is of no use if its members cannot reach each other.
         const auto is_leader_at_hand = [&](const Placed::Node& node) {

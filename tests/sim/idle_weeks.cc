@@ -185,7 +185,11 @@ private:
         // of 2.
         if (file_bytes > live_bytes * 5 / 2 + setting("level_base_bytes"))
             return broken("the SSTables have ", file_bytes, " bytes for ", live_bytes, " bytes of live data");
-        if (files > file_bytes / (setting("table_bytes") / 2) + 3 * tables_.size())
+        // The last block of a file counts before it is compressed, so a large entry may end a file that stays small.
+        const std::uint64_t half_file = setting("table_bytes") / 2;
+        const auto large_entries = static_cast<std::uint64_t>(
+            std::ranges::count_if(entries, [=](const auto& held) { return held.second.size() > half_file; }));
+        if (files > file_bytes / half_file + large_entries + 3 * tables_.size())
             return broken("there are ", files, " SSTables for ", file_bytes, " bytes in ", tables_.size(), " tables");
         return {};
     }

@@ -109,6 +109,8 @@ public:
     /// No more faults.
     void heal();
     const node::Node* node() const { return node_.get(); }
+    /// Returns what gossip has told this node about another, or null. The machine must be up.
+    const wire::RosterEntry* roster_entry(NodeId node) const { return node_->peers().members.entry(node); }
     bool writable() const { return engine_.get() != nullptr && engine_->stats().writable; }
     /// The engine takes no writes any more in this life; and whether a failure it met may be the cause.
     bool writes_stopped() const;
