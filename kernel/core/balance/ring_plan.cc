@@ -147,6 +147,56 @@ Result<std::string> replicator_after(const ledger::Agreed& state, const RingEdit
     return edit.replicator;
 }
 
+/// Whether the edit does nothing but replace members with others of the same place and capacity.
+bool only_replaces(const Ring& ring, const RingEdit& edit) {
+    const auto is_equivalent = [&ring](const std::pair<NodeId, Member>& pair) {
+        const Member* old = ring.member(pair.first);
+        return old != nullptr && old->datacentre == pair.second.datacentre && old->rack == pair.second.rack &&
+               old->capacity == pair.second.capacity;
+    };
+    return !edit.replace.empty() && std::ranges::all_of(edit.replace, is_equivalent) && edit.join.empty() &&
+           edit.leave.empty() && edit.dead.empty() && edit.change.empty() && edit.replication.empty() &&
+           edit.replicator.empty();
+}
+
+/// Returns the ring in which each new member of `edit.replace` owns the partitions of the old one. It also has the old
+/// one's capacity, so that the partitioner notices if its own differs.
+Ring with_replacements(Ring ring, const RingEdit& edit) {
+    for (const auto& [old, now] : edit.replace) {
+        for (Member& member : ring.members)
+            if (member.node == old) member = {now.node, now.datacentre, now.rack, member.capacity, now.machine};
+        for (Claim& claim : ring.claims)
+            if (claim.owner == old) claim.owner = now.node;
+    }
+    std::ranges::sort(ring.members, {}, &Member::node);
+    return ring;
+}
+
+/// Assigns the partitions of `current` to the members that remain after the edit.
+Result<Ring> assign_partitions(const Ring& current, const RingEdit& edit, std::vector<Member> members,
+                               const std::vector<port::Table>& tables, const Partitioner& partitioner,
+                               const Replicator& replicator) {
+    Ring ring = with_replacements(current, edit);
+    // The partitioner would also even out the ring, which moves other data and can undo a balancing plan.
+    if (only_replaces(current, edit)) {
+        ++ring.epoch.value;
+        return ring;
+    }
+    add_cuts(ring, edit.cuts);
+    for (const auto& [node, weight] : edit.weights)
+        for (Member& member : members)
+            if (member.node == node) member.capacity = weight;
+    PlanRequest request;
+    request.members = members;
+    request.current = &ring;
+    request.loads = edit.loads;
+    request.replicas = neighbours_of(tables);
+    // The edit has weights only if it is meant to relieve a full disk. That takes priority over spreading the replicas
+    // across racks, so the partitioner is then called directly.
+    return edit.weights.empty() ? ring::plan_over_racks(partitioner, replicator, widest_replication(tables), request)
+                                : partitioner.plan(request);
+}
+
 }  // namespace
 
 Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, const Partitioner& partitioner,
@@ -164,30 +214,7 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
         if (table == tables.end()) return fail(Code::not_found, kit::text("there is no table ", id.value));
         table->replication = replication;
     }
-    // A replacement node takes over exactly the partitions of the old member, so that no other data moves.
-    Ring current = state.ring;
-    for (const auto& [old, now] : edit.replace) {
-        for (Member& member : current.members)
-            if (member.node == old) member = now;
-        for (Claim& claim : current.claims)
-            if (claim.owner == old) claim.owner = now.node;
-    }
-    std::ranges::sort(current.members, {}, &Member::node);
-    add_cuts(current, edit.cuts);
-    std::vector<Member> weighed = *members;
-    for (const auto& [node, weight] : edit.weights)
-        for (Member& member : weighed)
-            if (member.node == node) member.capacity = weight;
-    PlanRequest request;
-    request.members = weighed;
-    request.current = &current;
-    request.loads = edit.loads;
-    request.replicas = neighbours_of(tables);
-    // The edit has weights only if it is meant to relieve a full disk. That takes priority over spreading the replicas
-    // across racks, so the partitioner is then called directly.
-    auto ring = edit.weights.empty()
-                    ? ring::plan_over_racks(partitioner, replicator, widest_replication(tables), request)
-                    : partitioner.plan(request);
+    auto ring = assign_partitions(state.ring, edit, *members, tables, partitioner, replicator);
     if (!ring) return ring.error();
     ring->members = std::move(*members);
     if (*named != state.replicator)

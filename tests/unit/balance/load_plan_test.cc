@@ -127,6 +127,33 @@ TEST_F(BalancingTest, DataMovesOffAFullDiskAndALaterJoinDoesNotMoveItBack) {
     EXPECT_LE(contract::moved(state_.ring, more, 3) * 10, held(more, 3)[contract::member(20).node] * 12);
 }
 
+TEST_F(BalancingTest, AReplacementTakesOverExactlyThePartitionsOfTheOldNodeEvenInAnUnevenRing) {
+    state_ = agreed_on(3);
+    const Member old = state_.ring.members[0];
+    for (std::size_t i = 0; i < state_.ring.claims.size() / 4; ++i) state_.ring.claims[i].owner = old.node;
+    Member fresh = old;
+    fresh.node = contract::member(20).node;
+    std::vector<Claim> expected = state_.ring.claims;
+    for (Claim& claim : expected)
+        if (claim.owner == old.node) claim.owner = fresh.node;
+    RingEdit edit;
+    edit.replace = {{old.node, fresh}};
+    const Ring ring = plan_ring(state_, edit, partitioner_, replicator).value().ring;
+    EXPECT_TRUE(ring.claims == expected);
+    EXPECT_EQ(ring.epoch.value, state_.ring.epoch.value + 1);
+}
+
+TEST_F(BalancingTest, AReplacementWithMoreCapacityGetsALargerShare) {
+    const Member old = state_.ring.members[0];
+    Member fresh = old;
+    fresh.node = contract::member(20).node;
+    fresh.capacity *= 2;
+    RingEdit edit;
+    edit.replace = {{old.node, fresh}};
+    const Ring ring = plan_ring(state_, edit, partitioner_, replicator).value().ring;
+    EXPECT_GT(held(ring, 3)[fresh.node] * 2, held(state_.ring, 3)[old.node] * 3);
+}
+
 /// Large partitions are swapped for small ones, so that every node keeps its number of partitions.
 TEST_F(BalancingTest, ANodeWithAFullDiskExchangesItsLargePartitionsForSmallOnes) {
     std::vector<MeasuredNode> counts = measured(state_.ring, 10);
