@@ -70,6 +70,8 @@ bool FrameWriter::add(const Message& message, std::size_t frame_max) {
     std::size_t before = frame_.empty() ? head_bytes + stamp_bytes : frame_.size();
     if (before + length_bytes_max + size > frame_max) return false;
     begin();
+    // If the frame grew field by field, the field after a large entry would cause a second copy of that entry.
+    frame_.reserve(frame_.size() + length_bytes_max + size);
     // In place: what it carries is copied once, from whoever says it into the frame.
     kit::Writer(frame_).varint(size);
     encode(message, frame_, spoken);

@@ -3,8 +3,8 @@
 #include <lz4.h>
 
 #include <algorithm>
-#include <span>
 #include <cstring>
+#include <span>
 
 #include "kit/bytes.h"
 #include "kit/checksum.h"
@@ -100,6 +100,7 @@ Result<Bytes> open_block(View sealed, std::uint64_t seed) {
 }
 
 void BlockBuilder::add(const EntryKey& key, View value) {
+    if (empty()) raw_.clear();
     key_.clear();
     put_order_key(key_, key);
     std::size_t shared = 0;
@@ -114,20 +115,21 @@ void BlockBuilder::add(const EntryKey& key, View value) {
     w.varint(key_.size() - shared);
     w.varint(value.size());
     w.bytes(View(key_).substr(shared));
+    // Without room for what finish() appends, a large value would be copied a second time.
+    raw_.reserve(raw_.size() + value.size() + sizeof(std::uint32_t) * (restarts_.size() + 1));
     w.bytes(value);
     std::swap(last_key_, key_);
     ++count_;
 }
 
 View BlockBuilder::finish() {
+    if (empty()) raw_.clear();
     kit::Writer w(raw_);
     for (std::uint32_t restart : restarts_) w.u32(restart);
     w.u32(static_cast<std::uint32_t>(restarts_.size()));
-    std::swap(finished_, raw_);
-    raw_.clear();
     restarts_.clear();
     count_ = 0;
-    return finished_;
+    return raw_;
 }
 
 Seen find_in_block(View raw, const EntryKey& key, View& value) {

@@ -44,15 +44,14 @@ public:
     void add(const EntryKey& key, View value);
     /// The raw block; the builder is empty again afterwards. The view is valid until the next add.
     View finish();
-    std::size_t bytes() const { return raw_.size(); }
+    std::size_t bytes() const { return empty() ? 0 : raw_.size(); }
     bool empty() const { return count_ == 0; }
 
 private:
     static constexpr std::uint32_t restart_interval = 16;
-    Bytes raw_;
+    Bytes raw_;  ///< Still holds the finished block while the builder is empty.
     Bytes last_key_;
     Bytes key_;
-    Bytes finished_;
     std::vector<std::uint32_t> restarts_;
     std::uint32_t count_ = 0;
 };
