@@ -62,6 +62,7 @@ FAULTS: dict[str, list[Patch]] = {
     "retry-waits-for-the-requested-pause": [("_rules.py", "(bad.get(api.STORE_ERROR_RETRY_AFTER_MS) or 0) / 1000", "0")],
     "unreachable-node-is-passed-over-without-a-budget": [("_rules.py", " or unreached and turn % len(walk) > 0", "")],
     "retries-have-a-budget": [("_rules.py", "        self.budget -= 1\n", "")],
+    "error-names-the-refusal-before-a-silent-attempt": [("_rules.py", "Unavailable(why, code, tries, reason)", "Unavailable(why, code, tries[-1:], reason)")],
     "retries-back-off": [("_rules.py", "code, left - wait, request, key)", "code, 0, request, key)")],
     "newer-epoch-renews-the-ring-once": [("_rules.py", "        if not self.turn(\"learning\", began + span + TAIL):\n            return\n", "")],
     "many-calls-at-once": [ANY_NUMBER, ("_sockets.py", "                connection = peer.idle.pop()\n", "                connection = peer.idle[-1]\n")],

@@ -5,7 +5,7 @@ These cases cover backoff, the retry budget, deadlines, and failover from a node
 import time
 from typing import Any
 
-from scripted_node import Node, answer, by_key, echo, error, hang, held, ring
+from scripted_node import Node, answer, by_key, echo, error, hang, held, ring, silent
 from trial import TIMEOUT_MS, Trial, case, dead_address, expect
 
 
@@ -65,6 +65,15 @@ def unreachable_node_is_passed_over_without_a_budget(t: Trial) -> None:
         node.ring, node.epoch = ring([dead, node.address]), 9
         for _ in range(3):  # The first response makes the library fetch the ring, in which the dead address comes first.
             t.ask("get", key="healthy")
+
+
+@case()
+def error_names_the_refusal_before_a_silent_attempt(t: Trial) -> None:
+    """The timeout often ends the last attempt, and must not hide why the earlier ones failed."""
+    def detail() -> str:
+        t.nodes[0].does(get=[error("UNAVAILABLE", "too few replicas"), silent])
+        return str(t.ask("get", key="a", timeout_ms=1000, fails="unavailable")["detail"])
+    expect(any("too few replicas" in detail() for _ in range(10)), "the error leaves out what the node said")
 
 
 @case()

@@ -116,11 +116,18 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
         thrift::AshlarClient client(wire);
         return attempt(client);
     };
+    std::string last_refusal;
     try {
         channel_.timeout = {share_ms, backoff.deadline};
         const Repeat repeat = !is_read ? Repeat::never : is_optional() ? Repeat::if_unanswered : Repeat::elsewhere;
-        channel_.ask(repeat, once, [&](const Fault& fault) { return go_on(fault, retries); });
-    } catch (const Fault& fault) {
+        channel_.ask(repeat, once, [&](const Fault& fault) {
+            if (fault.kind == Fault::Kind::refused) last_refusal = message_of(fault);
+            return go_on(fault, retries);
+        });
+    } catch (Fault& fault) {
+        // The timeout may have cut the last attempt short, which says nothing about the cause.
+        if (fault.is_unanswered() && !last_refusal.empty())
+            fault.append("; an earlier attempt was refused by " + last_refusal);
         // Later calls should start at another node only if this one did not answer. An error reply is no reason to
         // switch, because every node might reject this request.
         if (!fault.is_unanswered() && !is_optional()) moves_store_ = false;

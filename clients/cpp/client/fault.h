@@ -45,6 +45,8 @@ struct Fault : std::runtime_error {
     /// Fills in `refusal.reason` if the node has sent none.
     explicit Fault(const thrift::StoreError& error);
 
+    /// Extends the message that what() returns.
+    void append(const std::string& text) { runtime_error::operator=(runtime_error(what() + text)); }
     bool is_unanswered() const { return kind >= Kind::unreachable; }
     bool is_transient() const { return is_unanswered() || client::is_transient(refusal.error_code); }
     /// If the request was a write: whether it may have been applied, or may still be.
