@@ -141,12 +141,6 @@ std::string CsvRows::remark() const {
 Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     const auto beyond = fields.begin() + static_cast<std::ptrdiff_t>(std::min(fields.size(), names_.size()));
     const bool more = std::any_of(beyond, fields.end(), [](const std::string& field) { return !field.empty(); });
-    // Spreadsheets leave out the last empty cells. A row of one cell is more likely a remark below the table.
-    if (fields.size() < names_.size() && fields.size() > 1 && !more && !columns_.refuses_short_rows) {
-        std::vector<std::string> filled = fields;
-        filled.resize(names_.size());
-        return record_of(filled);
-    }
     if (fields.size() < names_.size() || more) {
         return refuse("row with a different number of fields than the header",
                       std::to_string(fields.size()) + " instead of " + std::to_string(names_.size()) +
@@ -191,13 +185,14 @@ bool CsvRows::is_header(const std::vector<std::string>& fields) const {
 Found CsvRows::next() {
     auto piece = splitter_->next();
     for (; piece && is_header(piece->fields); piece = splitter_->next()) repeated_headers_.add(piece->line);
+    if (piece && piece->omits_empty_fields && !columns_.refuses_short_rows) piece->fields.resize(names_.size());
     Found out;
     if (piece && lines_.trouble().empty())
         out = piece->refusal ? refuse(piece->refusal->reason, piece->refusal->detail) : record_of(piece->fields);
     if (out.kind == Found::Kind::record) {
         const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
         if (std::ranges::any_of(piece->fields, has_backslash)) with_backslashes_.add(piece->line);
-        if (piece->fields.size() < names_.size()) short_rows_.add(piece->line);
+        if (piece->omits_empty_fields) short_rows_.add(piece->line);
     }
     out.line = piece ? piece->line : lines_.number();
     out.end_offset = lines_.offset();

@@ -10,6 +10,9 @@ using Escapes = CsvRow::Escapes;
 /// How far the search for the end of a broken row goes, and how many ordinary rows in succession end it earlier.
 constexpr std::size_t broken_row_bytes_max = 64 * 1024, ordinary_rows_enough = 3;
 
+/// A short row is taken to be damaged if there is no other within this many rows.
+constexpr std::size_t lone_row_distance = 100;
+
 constexpr const char* escape_advice =
     "use --escape backslash if a backslash escapes a quote in this file, or --escape none if it does not";
 
@@ -56,14 +59,37 @@ CsvSplitter::Span CsvSplitter::interpret(std::size_t at) {
     return escaped;
 }
 
+Escapes CsvSplitter::assumed_escapes() const {
+    return has_escapes_.value_or(false) ? Escapes::in_quotes : Escapes::none;
+}
+
 CsvRow CsvSplitter::parse_line(std::string_view line) const {
-    CsvRow row(delimiter_, blanks_between_, has_escapes_.value_or(false) ? Escapes::in_quotes : Escapes::none);
+    CsvRow row(delimiter_, blanks_between_, assumed_escapes());
     row.consume_line(line);
     return row;
 }
 
 bool CsvSplitter::is_too_wide(const CsvRow& row) const {
     return columns_ > 0 && row.filled_fields() > columns_;
+}
+
+/// A row of one field does not count, because it is more likely a remark below the table.
+bool CsvSplitter::is_short(const CsvRow& row) const {
+    return row.is_complete() && row.fields().size() > 1 && row.fields().size() < columns_;
+}
+
+/// Call this after a short row. Programs that omit empty last fields do so in many rows, so a single short row among
+/// many whole ones has probably been truncated or has lost a delimiter.
+bool CsvSplitter::stands_alone() {
+    if (met_short_row_ && whole_rows_ < lone_row_distance) return false;
+    std::size_t following = 0;
+    for (std::size_t at = 0; following < lone_row_distance && at < lines_.peek_bytes_max(); ++following) {
+        const Span span = parse(at, assumed_escapes());
+        if (span.bytes == 0) break;
+        if (is_short(span.row)) return false;
+        at += span.row.is_complete() ? span.bytes : span.first_line_bytes;
+    }
+    return whole_rows_ + following >= lone_row_distance;
 }
 
 bool CsvSplitter::fits(const CsvRow& row) const {
@@ -148,8 +174,17 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     const bool is_blank = columns_ > 1 && span.row.fields().size() == 1 &&
                           span.row.fields()[0].find_first_not_of(" \t") == std::string::npos;
     if (is_blank || span.row.filled_fields() == 0) return std::nullopt;
+    if (!is_short(span.row)) {
+        ++whole_rows_;
+    } else if (stands_alone()) {
+        out.refusal = {"row with fewer fields than all rows around it",
+                       "if its last fields are empty, add their delimiters"};
+        return out;
+    } else {
+        out.omits_empty_fields = met_short_row_ = true;
+        whole_rows_ = 0;
+    }
     out.fields = std::move(span.row).fields();
-    met_short_row_ = met_short_row_ || (out.fields.size() > 1 && out.fields.size() < columns_);
     return out;
 }
 

@@ -20,6 +20,7 @@ public:
         std::uint64_t line = 0;
         std::vector<std::string> fields = {};
         std::optional<Refusal> refusal = {};
+        bool omits_empty_fields = false;  ///< The row is short, and nothing suggests that it is damaged.
     };
 
     /// `has_escapes` says whether a backslash is an escape character, and is empty if the user has not said.
@@ -47,8 +48,12 @@ private:
     Span parse(std::size_t at, CsvRow::Escapes escapes);
     Span parse_with_escapes(std::size_t at);
     Span interpret(std::size_t at);
+    /// The escapes to assume when looking ahead, where only the shape of a row matters.
+    CsvRow::Escapes assumed_escapes() const;
     CsvRow parse_line(std::string_view line) const;
     bool is_too_wide(const CsvRow& row) const;
+    bool is_short(const CsvRow& row) const;
+    bool stands_alone();
     bool fits(const CsvRow& row) const;
     bool may_have_swallowed_rows(const Span& span);
     std::size_t rest_of_broken_row();
@@ -63,6 +68,7 @@ private:
     std::size_t escaped_rows_ = 0;    ///< Counts the rows that only escapes make valid.
     bool escapes_only_in_quotes_ = false;
     bool met_short_row_ = false;
+    std::size_t whole_rows_ = 0;  ///< Counts the rows since the last short one.
 };
 
 }  // namespace ashlar::cli::import

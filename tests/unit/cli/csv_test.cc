@@ -1,6 +1,8 @@
 // CSV: how rows are cut, which columns count, and what a broken row costs.
 #include "import/csv.h"
 
+#include <set>
+
 #include <gtest/gtest.h>
 
 #include "text_input.h"
@@ -178,6 +180,19 @@ TEST(Csv, RepeatedHeadersAndShortRowsAreReported) {
     EXPECT_EQ(reader.remark(),
               "repetitions of the header that were skipped: 2, the first on line 3; "
               "rows whose missing last fields were taken to be empty: 1, the first on line 4");
+}
+
+TEST(Csv, AShortRowIsRefusedIfItStandsAloneAmongManyWholeOnes) {
+    const auto count_refused = [](int rows, const std::set<int>& short_rows) {
+        std::string text = "key,value,n\n";
+        for (int i = 0; i < rows; ++i) text += short_rows.contains(i) ? "k,tea\n" : "k,\"two\nlines, of text\",7\n";
+        return std::ranges::count(read_csv(text, {"key", "value", ',', 1}),
+                                  "!row with fewer fields than all rows around it");
+    };
+    EXPECT_EQ(count_refused(400, {0, 200, 399}), 3);
+    EXPECT_EQ(count_refused(400, {150, 183, 216}), 0);
+    EXPECT_EQ(count_refused(400, {50, 51, 300}), 1);
+    EXPECT_EQ(count_refused(10, {5}), 0);
 }
 
 TEST(Csv, ARowOverTheBoundIsSkippedWhole) {

@@ -225,5 +225,28 @@ TEST(DamagedInput, EveryCsvRowIsReadExactlyOrRefusedWithItsLine) {
     }
 }
 
+TEST(DamagedInput, ACsvRowThatHasLostADelimiterOrItsEndIsRefused) {
+    for (unsigned seed = 0; seed < damaged_input_seeds && !HasFailure(); ++seed) {
+        std::mt19937 chance(seed);
+        // Unless the import is strict, short rows that lie close together are taken to be the style of the file.
+        const bool is_strict = seed % 2 == 0;
+        DamagedFile file{"id,text,n,unit\n", {}};
+        for (int i = 0, last_damaged = -200; i < 400; ++i) {
+            const std::string key = "k" + std::to_string(i);
+            std::string row = key + ",tea,7,cups";
+            const bool is_damaged = i - last_damaged > (is_strict ? 1 : 101) && chance() % 20 == 0;
+            if (is_damaged) last_damaged = i;
+            if (is_damaged) row.erase(row.find(',', chance() % row.rfind(',')), chance() % 2 == 0 ? 1 : row.size());
+            file.add({key, "tea", is_damaged}, row);
+            file.text += "\n";
+        }
+        SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
+        Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
+        CsvRows reader(lines, {.key = "id", .value = "text", .refuses_short_rows = is_strict});
+        ASSERT_EQ(reader.open(), std::nullopt);
+        expect_accounted_for(file, reader, true, true);
+    }
+}
+
 }  // namespace
 }  // namespace ashlar::cli::import
