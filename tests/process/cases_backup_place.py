@@ -8,6 +8,7 @@ import subprocess
 import time
 import unittest
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 from cases_backup import PLUGINS, fill, manifest, wait_for_lasting_files
 from client import *  # noqa: F403
@@ -340,6 +341,23 @@ class Disks(Places):
         self.ok("backup", "create", "--transfers", "1", **{**self.commands, "ASHLAR_BACKUP_TO_COMMAND": still % (self.bucket, stood)})
         self.assertTrue(os.path.exists(stood), "in the middle of a file, between two reads from the node")
         self.assertEqual(self.json("backup", "verify", **self.commands)["bad"], [])
+
+    def test_a_backup_stays_connected_while_the_upload_of_its_manifest_stalls(self):
+        """The node keeps its checkpoint, and an autoscaler keeps the node, only while the backup shows signs of life."""
+        self.daemon.terminate()
+        self.daemon.settings["limits.idle_timeout"] = "4 s"
+        self.cli = Cli(self.daemon.start())
+        stalled, resume = self.workspace.file("stalled"), self.workspace.file("resume")
+        held = 'touch %s; until [ -e %s ]; do sleep 0.2; done; cat > "%s/$ASHLAR_BACKUP_FILE"' % (stalled, resume, self.bucket)
+        with ThreadPoolExecutor(1) as pool:
+            backup = pool.submit(self.ok, "backup", "create", **{**self.commands, "ASHLAR_BACKUP_TO_COMMAND": held})
+            try:
+                wait_until("the upload to begin", lambda: os.path.exists(stalled))
+                time.sleep(6)
+                wait_until("a second connection", lambda: int(self.json("status", "--counters")["counters"]["front_admin_open"]) > 1)
+            finally:
+                self.workspace.file("resume", "go")
+            backup.result()
 
 
 del Places

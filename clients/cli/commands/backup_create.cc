@@ -1,5 +1,6 @@
 // The command `backup create` takes a checkpoint of every node and copies the files that no earlier backup has.
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <set>
 
@@ -11,6 +12,7 @@
 #include "backup/kept_rights.h"
 #include "backup/node_checkpoint.h"
 #include "backup/place_options.h"
+#include "backup/side_by_side.h"
 #include "backup/transfer.h"
 #include "backup/unfinished_list.h"
 #include "common/signals.h"
@@ -58,6 +60,7 @@ private:
     Result<Done> copy_all();
     Result<Done> verify_new_files(Transfer& transfer);
     Result<Done> keep_checkpoints();
+    Result<Done> keep_checkpoints_during(const std::function<Result<Done>()>& upload);
     Result<Done> finish();
     void report() const;
 
@@ -276,6 +279,11 @@ Result<Done> Creation::keep_checkpoints() {
     return Done{};
 }
 
+Result<Done> Creation::keep_checkpoints_during(const std::function<Result<Done>()>& upload) {
+    return side_by_side(
+        1, 1, [&](std::size_t, std::size_t) { return upload(); }, [this] { return keep_checkpoints(); });
+}
+
 /// Reads back some of the files that are reused from earlier backups, and schedules the damaged ones to be copied
 /// again.
 Result<Done> Creation::check_shared(Transfer& transfer) {
@@ -310,11 +318,11 @@ Result<Done> Creation::copy_all() {
     progress_ = std::make_unique<ByteProgress>(session_.out, "copied", new_bytes);
     // Once the unfinished manifest is stored, `backup prune` and `backup delete` spare the files of these nodes.
     list_ = std::make_unique<UnfinishedList>(*store_, manifest_);
-    if (auto done = list_->begin(); !done) return done;
+    if (auto done = keep_checkpoints_during([this] { return list_->begin(); }); !done) return done;
     auto copied = [this](Job& job) { return list_->add(job.node, job.file); };
     auto meanwhile = [this]() -> Result<Done> {
         auto kept = keep_checkpoints();
-        return kept ? list_->refresh_if_due() : kept;
+        return kept ? keep_checkpoints_during([this] { return list_->refresh_if_due(); }) : kept;
     };
     if (auto done = transfer.copy(open, *progress_, copied, meanwhile); !done) return done;
     copied_ = new_bytes;
