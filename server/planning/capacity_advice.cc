@@ -195,7 +195,8 @@ private:
         Shortage out{.load = without_hot_keys(average)};
         if (!is_lacking(now_) && !is_lacking(average)) return out;
         // These averages are short, because they make a spike seem longer than it was.
-        const std::vector<CapacitySample> recent = history_.last(averaged_for_, Duration{window_.us / 2});
+        const Duration span = std::max(averaged_for_, CapacityHistory::pause + CapacityHistory::pause);
+        const std::vector<CapacitySample> recent = history_.last(span, Duration{window_.us / 2});
         for (std::size_t at = 1; at < recent.size(); ++at)
             if (is_lacking(recent[at])) out.lasted = out.lasted + (recent[at].at - recent[at - 1].at);
         if (!is_lacking(average) || out.lasted < (is_lacking(now_) ? short_for_ : worth_following_)) return out;
@@ -282,13 +283,17 @@ private:
         return history_.is_dearer(now_, 50 * (before->have + have_) / std::max(before->have, 1u));
     }
 
-    /// Whether the fullest disk is no emptier for the nodes that were added last, although the nodes hold less data on
-    /// average. Other files are then filling that disk.
+    /// Whether the fullest disk has not been emptier at any time since nodes were last added, and more data does not
+    /// explain that. Either other files are filling that disk, or its node has more than its share of the data.
     bool freed_no_space(const Shortage& lack) const {
         const auto& before = history_.before();
         if (!before || before->have >= have_ || need_.scarcest(lack.load) != NodeResource::space) return false;
-        return now_.space_milli >= before->sample.space_milli &&
-               now_.data_bytes / have_ < before->sample.data_bytes / std::max(before->have, 1u) / 10 * 9;
+        if (now_.data_bytes / have_ > before->sample.data_bytes / std::max(before->have, 1u) / 10 * 11) return false;
+        const auto is_emptier = [&before](const CapacitySample& load) {
+            return load.is_whole && load.space_milli < before->sample.space_milli;
+        };
+        return !is_emptier(now_) &&
+               std::ranges::none_of(history_.last(now_.at - history_.since(), average_most), is_emptier);
     }
 
     /// Sets the advised size, and returns the reason for it.

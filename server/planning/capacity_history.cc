@@ -74,6 +74,9 @@ void CapacityHistory::restart(const CapacitySample& sample, std::uint32_t have, 
         if (have > have_ && has_removal_hurt(latest)) harmful_ = before_;
         if (have != have_) {
             before_ = Before{latest, have_};
+            // An average would understate data that has only just been written.
+            before_->sample.data_bytes = std::max(latest.data_bytes, samples_.back().data_bytes);
+            before_->sample.space_milli = std::max(latest.space_milli, samples_.back().space_milli);
             resizes_.push_back({sample.at, have_, have});
         }
         if (moves_) discount_rebalancing();

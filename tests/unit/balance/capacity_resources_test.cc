@@ -164,6 +164,42 @@ TEST(ScarcestResource, ADiskGetsTimeToFreeWhatItHasHandedOver) {
     expect_size(east, AdviceState::lacking, 6);
 }
 
+TEST(ScarcestResource, OtherFilesOnADiskMakeANearlyEmptyClusterGrowOnlyOnce) {
+    AdvisedGroup east = idle_nodes(4);
+    // The commit logs make up most of this, so a node holds no less after others have joined.
+    for (server::CapacityNode& node : east.group.nodes) node.data_bytes = 3'000'000;
+    east.other_files = east.disk - 3'000'001;
+    east.pass(seconds(200));
+    expect_size(east, AdviceState::lacking, 6);
+    while (east.group.nodes.size() < 6) east.add(3'000'000).busy_milli = 50;
+    EXPECT_EQ(east.most_wanted_in(hours(2)), 6u);
+    expect_size(east, AdviceState::no_relief, 6);
+}
+
+TEST(ScarcestResource, DataFromJustBeforeAJoinIsNotMistakenForDataThatArrivedAfterIt) {
+    AdvisedGroup east = idle_nodes(4);
+    for (server::CapacityNode& node : east.group.nodes) node.data_bytes = 1'000'000;
+    east.other_files = east.disk - 3'000'001;
+    east.pass(seconds(200));
+    for (server::CapacityNode& node : east.group.nodes) node.data_bytes = 3'000'000;
+    east.pass(seconds(10));
+    while (east.group.nodes.size() < 6) east.add(3'000'000).busy_milli = 50;
+    EXPECT_EQ(east.most_wanted_in(hours(2)), 6u);
+}
+
+TEST(ScarcestResource, ADiskThatWasRelievedAndHasFilledUpAgainCallsForAnotherNode) {
+    AdvisedGroup east = idle_nodes(4);
+    const auto fill = [&east](std::uint64_t gigabytes, Duration time) {
+        for (server::CapacityNode& node : east.group.nodes) node.data_bytes = gigabytes * gigabyte;
+        east.pass(time);
+    };
+    fill(71, seconds(200));
+    resize(east, 5);
+    fill(57, hours(2));
+    fill(72, seconds(240));
+    expect_size(east, AdviceState::lacking, 6);
+}
+
 TEST(ScarcestResource, AnImpairedNodePreventsShrinking) {
     AdvisedGroup east = idle_nodes(4);
     east.pass(hours(2));
