@@ -84,6 +84,8 @@ struct NodeStanding {
   31: optional string admin_address
   /** Whether a sync on its disk has not completed for several seconds. Absent if it runs 0.11.0 or earlier, or is down. */
   32: optional bool disk_hangs
+  /** Present and true if it has data to receive, but its disk is full or hangs (since 1.0.0). */
+  33: optional bool cannot_receive
 }
 
 /** The progress of anti-entropy for the partitions of one table that this node holds. */
@@ -435,7 +437,7 @@ struct ChangeRingRequest {
    * "commit" starts a planned change, and must be sent to the node that made the plan.
    * "pause" and "resume" control rebalancing, and "cancel" moves the partitions back.
    * "advice" reports how many nodes are needed, and "note" stores `autoscale` on the node.
-   * "targets" makes `rules` the node's default for `autoscale.lasts_s` seconds, also in its status (since 1.0.0).
+   * "targets" makes `rules` the node's default for `autoscale.lasts_s` seconds, and 0 withdraws them (since 1.0.0).
    */
   1: string action
   /**

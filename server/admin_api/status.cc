@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "ashlar/version.h"
+#include "balance/ring_mover.h"
 #include "host/plugins/plugin_module.h"
 #include "kit/text.h"
 #include "ledger/ledger.h"
@@ -72,6 +73,7 @@ thrift::NodeStanding described(const NodeStatus& from) {
     out.disk_free_bytes = static_cast<std::int64_t>(from.entry.disk_free_bytes);
     if (from.state != PeerState::down && from.entry.has(wire::Alarm::reported))
         out.__set_disk_hangs(from.entry.has(wire::Alarm::disk_hangs));
+    if (from.state != PeerState::down && balance::cannot_receive(from.entry)) out.__set_cannot_receive(true);
     return out;
 }
 

@@ -19,6 +19,7 @@ struct CapacityRules {
     Duration short_for = seconds(180);
     Duration ample_for = seconds(1800);
     Duration machine_time = seconds(300);  ///< How long it takes to start a node on a new machine.
+    bool operator==(const CapacityRules&) const = default;
 };
 
 /// What a group of nodes can run short of. `requests` counts only if the operator has set a target for it.

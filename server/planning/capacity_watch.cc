@@ -54,7 +54,7 @@ bool CapacityWatch::has_datacentres() const {
 void CapacityWatch::pump(const port::Turn& turn) {
     if (turn.now.steady < look_at_) return;
     if (turn.now.steady - noted_at_ >= note_.lasts) note_.sentences.clear();
-    if (rules_end_ <= turn.now.steady) rules_ = {};
+    targets_.expire(turn.now.steady);
     const Ring& ring = agreed().ring;
     look_at_ = turn.now.steady + (ring.members.empty() ? seconds(1) : CapacityHistory::pause);
     if (ring.members.empty()) return;
@@ -66,7 +66,7 @@ void CapacityWatch::pump(const port::Turn& turn) {
     for (const std::string& datacentre : have)
         watched_[datacentre].history.add(sample_of(agreed(), members_, machines, datacentre, turn.now.steady),
                                          units_among(ring.members, machines, datacentre), agreed().move.any());
-    for (const CapacityAdvice& advice : advice(rules_)) log_advice(advice);
+    for (const CapacityAdvice& advice : advice(rules_in_use())) log_advice(advice);
 }
 
 /// Logs the advice only if its state or the cluster's size has changed, because its figures change all the time.
@@ -144,23 +144,28 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
 
 std::vector<CapacityAdvice> CapacityWatch::advice(const CapacityRules& rules) const {
     std::vector<CapacityAdvice> out;
-    for (const auto& [datacentre, watched] : watched_) out.push_back(advise(group(datacentre), watched.history, rules));
+    for (const auto& [datacentre, watched] : watched_) {
+        const CapacityGroup nodes = group(datacentre);
+        CapacityAdvice& ours = out.emplace_back(advise(nodes, watched.history, rules));
+        for (const AutoscalerTargets::Targets& other : targets_.all()) {
+            if (ours.state != CapacityAdvice::State::ample || other.rules == rules) continue;
+            CapacityAdvice theirs = advise(nodes, watched.history, other.rules);
+            if (theirs.state == CapacityAdvice::State::ample && theirs.wanted <= ours.wanted) continue;
+            ours = std::move(theirs);
+            ours.sentence += " (by the targets of an autoscaler with other options)";
+        }
+    }
     if (const std::string largest = group_notes(agreed(), members_.standings()).largest; !largest.empty())
         for (CapacityAdvice& one : out) one.sentence += "; adding nodes cannot split " + largest;
     return out;
 }
 
 std::vector<CapacityAdvice> CapacityWatch::status() const {
-    std::vector<CapacityAdvice> out = advice(rules_);
+    std::vector<CapacityAdvice> out = advice(rules_in_use());
     for (CapacityAdvice& one : out)
         if (const auto said = note_.sentences.find(one.datacentre); said != note_.sentences.end())
             one.sentence += "; " + said->second;
     return out;
-}
-
-void CapacityWatch::follow(const CapacityRules& rules, Instant until) {
-    rules_ = rules;
-    rules_end_ = until;
 }
 
 Result<void> CapacityWatch::keep(AutoscaleNote note, Instant now) {

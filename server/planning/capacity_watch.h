@@ -15,6 +15,7 @@
 #include "member/members.h"
 #include "node/module.h"
 #include "ring/replicators.h"
+#include "server/planning/autoscaler_targets.h"
 #include "server/planning/capacity_advice.h"
 #include "server/planning/named_edits.h"
 
@@ -28,10 +29,11 @@ public:
 
     void pump(const port::Turn& turn) override;
     Instant due() const override { return look_at_; }
-    /// Returns the advice for each data centre, or an empty list before the cluster has a ring.
+    /// Returns the advice for each data centre, or an empty list before the cluster has a ring. It never advises
+    /// removing a node that a running autoscaler with other rules would keep.
     std::vector<CapacityAdvice> advice(const CapacityRules& rules) const;
     /// The rules of the autoscaler if one is running, and otherwise the defaults.
-    const CapacityRules& rules_in_use() const { return rules_; }
+    CapacityRules rules_in_use() const { return targets_.latest(); }
     /// Returns the advice under the rules in use, with the autoscaler's note for each data centre appended.
     std::vector<CapacityAdvice> status() const;
 
@@ -41,8 +43,8 @@ public:
     /// Replaces the autoscaler's note. The note is kept only on this node.
     Result<void> keep(AutoscaleNote note, Instant now);
     const AutoscaleNote& note() const { return note_; }
-    /// Uses the autoscaler's rules for the status, the log and the metrics, until `until`.
-    void follow(const CapacityRules& rules, Instant until);
+    /// Uses the autoscaler's rules for the status, the log and the metrics. They apply for the time `lasts`.
+    void follow(const CapacityRules& rules, Instant now, Duration lasts) { targets_.renew(rules, now, lasts); }
 
 private:
     struct Watched {
@@ -66,8 +68,7 @@ private:
     Instant look_at_{0};
     AutoscaleNote note_;
     Instant noted_at_{0};
-    CapacityRules rules_;
-    Instant rules_end_{0};
+    AutoscalerTargets targets_;
 };
 
 }  // namespace ashlar::server

@@ -317,7 +317,7 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
                 return port::refuse(turn, request.ticket, kept.error());
             return send_report(turn, request, status());
         case Action::targets:
-            capacity_.follow(asked.rules.value_or(CapacityRules{}), turn.now.steady + asked.note.lasts);
+            capacity_.follow(asked.rules.value_or(CapacityRules{}), turn.now.steady, asked.note.lasts);
             return send_report(turn, request, status());
         case Action::advice:
             RingReport report = status();
@@ -336,6 +336,11 @@ void RingChanges::send_report(const port::Turn& turn, const port::AdminRequest& 
 void RingChanges::pump(const port::Turn& turn) {
     if (turn.now.steady < observed_at_ + milliseconds(500)) return;
     observed_at_ = turn.now.steady;
+    observe_rebalancing();
+    rebuilds_.observe(observed_at_);
+}
+
+void RingChanges::observe_rebalancing() {
     const port::RingMove& move = agreed().move;
     const bool is_moving = move.any() && !move.paused;
     if (std::exchange(estimated_plan_, move.plan) != move.plan || !is_moving) estimate_.reset();
@@ -379,10 +384,11 @@ RingReport RingChanges::status() const {
     estimate_time_left(out);
     out.waits_for = progress.waits_for;
     // Name failing disks first, because the node that the rebalancing waits for may itself be waiting for one of them.
-    for (const std::string& disks :
-         {full_disks_text(agreed(), parts_.members), hung_disks_text(agreed(), parts_.members)})
-        if (agreed().move.any() && !disks.empty())
-            out.waits_for = disks + (out.waits_for.empty() ? "" : "; " + out.waits_for);
+    if (agreed().move.any())
+        for (const std::string& disks :
+             {full_disks_text(agreed(), parts_.members), hung_disks_text(agreed(), parts_.members)})
+            if (!disks.empty()) out.waits_for = disks + (out.waits_for.empty() ? "" : "; " + out.waits_for);
+    out.warnings = rebuilds_.describe(observed_at_);
     for (const std::string& table : balance::unplaced_tables(agreed(), parts_.replicators))
         out.warnings.push_back(
             kit::text("table '", table, "' has no replicas in the new ring: ", balance::unplaced_table_advice(table)));

@@ -23,6 +23,7 @@
 #include "server/planning/named_machines.h"
 #include "server/planning/only_copies.h"
 #include "server/planning/plan_draft.h"
+#include "server/planning/rebuild_estimates.h"
 #include "server/planning/ring_request.h"
 
 namespace ashlar::server {
@@ -73,6 +74,7 @@ private:
     void change(const port::Turn& turn, const port::AdminRequest& request,
                 std::function<Result<void>(ledger::Agreed&)> edit, const Planned* planned = nullptr);
     RingReport status() const;
+    void observe_rebalancing();
     void estimate_time_left(RingReport& report) const;
     /// Sends the report as the reply, omitting the hot keys of tables that the user may not read.
     void send_report(const port::Turn& turn, const port::AdminRequest& request, RingReport report) const;
@@ -89,6 +91,7 @@ private:
     std::size_t drafting_ = 0;
     MoveEstimate estimate_;
     std::uint64_t estimated_plan_ = 0;
+    RebuildEstimates rebuilds_{parts_.changes, parts_.members};
     Instant observed_at_{0};
 };
 

@@ -100,6 +100,8 @@ class TargetsInUse(ScalingCluster):
         self.assertIn("scale up from 3 to 5 nodes", self.ashlar("cluster", "advice"))
         for option in "--target-load=60", "--scale-up-after=3m":
             self.assertEqual(json.loads(self.ashlar("cluster", "advice", "--json", option))["advice"][0]["wanted"], 3)
+        self.end_autoscale()
+        self.assertEqual(json.loads(self.ashlar("cluster", "advice", "--json"))["advice"][0]["wanted"], 3, "it withdraws its targets")
 
 
 class Autoscale(ScalingCluster):

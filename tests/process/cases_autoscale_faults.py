@@ -56,3 +56,23 @@ class ImpairedNodes(unittest.TestCase):
             return [(one["state"], one.get("resource")) for one in advice] == [("short", "space")]
 
         wait_until("the advice to add a node", needs_space)
+
+    def test_the_status_says_why_the_cluster_does_not_grow_if_a_new_node_has_no_room(self):
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        cluster = Cluster(workspace, 3)
+        cluster.start()
+        cli = Cli(cluster.daemons[0])
+        self.assertEqual(cli("bench", "--keys", "1000", "--for", "1s").returncode, 0)
+        cluster.newcomer("n4", cluster__join="manual", storage_engine__lsm__disk_reserve_bytes="1024GiB").start()
+        wait_until("the full disk to be known", lambda: b"disk full" in cli("status").stdout)
+        autoscaler = subprocess.Popen([command_of(BUILD), "--admin", cluster.daemons[0].admin_endpoint, "cluster", "autoscale", "--min-nodes", "4",
+                                       "--max-nodes", "4", "--scale-up-after", "1s", "--every", "1"], stdout=subprocess.DEVNULL, env=clean_environment())
+        self.addCleanup(autoscaler.wait)
+        self.addCleanup(autoscaler.terminate)
+        wait_until("the reason", lambda: b"cannot add nodes, because the disk of n4" in cli("status").stdout)
+        self.assertEqual(cli.json("cluster", "status")[1]["waiting"], ["n4"])
+
+        plan = cli.json("cluster", "plan", "--join", "n4")[1]["plan"]
+        self.assertEqual(cli("cluster", "commit", plan).returncode, 0)
+        wait_until("the stalled join", lambda: b"cannot add nodes, because n4 cannot receive its data" in cli("status").stdout)

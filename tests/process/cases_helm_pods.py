@@ -179,7 +179,7 @@ class Autoscaler(Pods):
         return chart.render(autoscaling={**AUTOSCALING, "targetLoad": 100, "scaleUpAfter": "3s", "scaleDownAfter": "5s", "extraArgs": [
             "--machine-time=1s", "--every", 1]})["AutoscalerDeployment"]["spec"]["template"]["spec"]
 
-    def test_a_pod_that_has_left_neither_restarts_nor_is_deleted_while_a_backup_reads_it(self):
+    def test_a_backup_delays_a_removal_and_keeps_a_pod_that_has_left(self):
         self.install(replicas=4)
         daemons = self.start()
         began, resume = self.workspace.file("began"), self.workspace.file("resume")
@@ -188,6 +188,9 @@ class Autoscaler(Pods):
                                      "--admin", "ashlar.shop.svc", "--to-command", HELD_UPLOAD)
         wait_until("the backup to begin", lambda: os.path.exists(began))
         autoscaler = self.enter(4, "autoscaler", self.autoscaler_spec()).launch()
+        autoscaler.wait_told("not scaling down while a backup")
+        self.assertEqual(self.members(), self.names[:4])
+        self.ok(0, "ashlar", "cluster", "commit", json.loads(self.ok(0, "ashlar", "--json", "cluster", "plan", "--leave", "ashlar-3"))["plan"])
         autoscaler.wait_told("keeping ashlar-3")
         daemons[3].wait_told("still connected to its admin port")
         self.assertEqual((self.members(), self.api.replicas), (self.names[:3], 4))

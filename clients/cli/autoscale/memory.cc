@@ -15,15 +15,19 @@ std::string memory_text(const Memory& memory, std::int64_t now, std::int64_t tim
         return out << kind << ' ' << std::quoted(where.first) << ' ' << std::quoted(where.second) << ' '
                    << time - now + time_of_day << ' ';
     };
-    for (const auto& [name, order] : memory.orders)
+    for (const auto& [name, order] : memory.ordered.orders)
         if (!order.runs) begin("order", order.where, order.since) << std::quoted(name) << '\n';
-    for (const auto& [where, rack] : memory.racks)
+    for (const auto& [where, rack] : memory.ordered.racks)
         begin("rack", where, rack.failed)
             << std::quoted(rack.why) << ' ' << rack.tries << ' ' << rack.is_hopeless << '\n';
-    for (const auto& [name, broken] : memory.broken)
+    for (const auto& [name, broken] : memory.ordered.broken)
         begin("broken", broken.where, broken.since)
             << std::quoted(name) << ' ' << static_cast<int>(broken.state) << '\n';
-    for (const std::string& name : memory.removals) begin("removal", {}, now) << std::quoted(name) << '\n';
+    for (const std::string& name : memory.removed.removals) begin("removal", {}, now) << std::quoted(name) << '\n';
+    for (const auto& [name, where] : memory.removed.unreleased)
+        begin("unreleased", where, now) << std::quoted(name) << '\n';
+    for (const auto& [name, kept] : memory.removed.kept)
+        begin("kept", kept.where, kept.since) << std::quoted(name) << ' ' << kept.is_reported << '\n';
     return out.str();
 }
 
@@ -44,13 +48,15 @@ Memory memory_of(const std::string& text, std::int64_t now, std::int64_t time_of
         const bool is_own = kit::is_given_name(word, where.first);
         int number = 0;
         bool is_hopeless = false;
-        using State = Memory::Broken::State;
-        if (kind == "order" && is_own) out.orders[word] = {where, time, false};
-        if (kind == "removal") out.removals.insert(word);
-        if (kind == "rack" && in >> number >> is_hopeless) out.racks[where] = {number, time, is_hopeless, word};
+        using State = Orders::Broken::State;
+        if (kind == "order" && is_own) out.ordered.orders[word] = {where, time, false};
+        if (kind == "removal") out.removed.removals.insert(word);
+        if (kind == "unreleased" && is_own) out.removed.unreleased[word] = where;
+        if (kind == "kept" && in >> number) out.removed.kept[word] = {where, time, number != 0};
+        if (kind == "rack" && in >> number >> is_hopeless) out.ordered.racks[where] = {number, time, is_hopeless, word};
         if (kind == "broken" && is_own && in >> number && number >= 0 &&
             number <= static_cast<int>(State::was_returned))
-            out.broken[word] = {where, static_cast<State>(number), time};
+            out.ordered.broken[word] = {where, static_cast<State>(number), time};
     }
     return out;
 }

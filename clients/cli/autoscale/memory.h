@@ -8,8 +8,14 @@
 #include <string>
 
 #include "autoscale/ordered_machines.h"
+#include "autoscale/removed_machines.h"
 
 namespace ashlar::cli::autoscale {
+
+struct Memory {
+    Orders ordered;
+    RemovedMachines::Record removed;
+};
 
 /// Returns the state as text, which is empty if there is no state. Machines whose add commands are still running are
 /// left out, because those commands end with this autoscaler and the next autoscaler runs them again.

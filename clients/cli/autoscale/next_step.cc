@@ -4,13 +4,12 @@
 #include <iterator>
 #include <utility>
 
+#include "kit/given_name.h"
 #include "kit/joined.h"
 
 namespace ashlar::cli::autoscale {
 namespace {
 
-/// The release of a removed node's machine is repeated after this time if it has failed or the node is still up.
-constexpr std::int64_t stops_within_s = 30 * 60;
 /// How long to wait before acting on two new nodes with the same name. They may be one node that has restarted with an
 /// empty disk and a new ID, whose old ID gossip still remembers.
 constexpr std::int64_t former_s = 60;
@@ -28,21 +27,16 @@ std::string units_text(const thrift::CapacityAdvice& advice, std::int32_t count)
     return std::to_string(count) + (advice.counts_machines ? " machine" : " node") + (count == 1 ? "" : "s");
 }
 
-/// Returns the step that releases the machine of a node that has left.
-Step remove_step(const Seen& seen, const std::string& name) {
-    Step out;
-    out.kind = Step::Kind::remove;
-    out.nodes = {name};
-    out.sentence = name + " has left the cluster";
-    std::int64_t newest = -1;
-    for (const thrift::NodeStanding& node : seen.nodes) {
-        if (node.name != name || node.epoch <= newest) continue;
-        newest = node.epoch;
-        out.datacentre = node.datacentre;
-        out.rack = node.rack;
-        out.is_own = is_own_name(node);
-    }
-    return out;
+Step remove_step(const std::string& name, const Place& where, std::string sentence) {
+    const bool is_own = kit::is_given_name(name, where.first);
+    return {Step::Kind::remove, where.first, where.second, {name}, "", is_own, std::move(sentence)};
+}
+
+/// Says what must happen to the running machines of removed nodes before others can take their place.
+std::string advice_on_idle(const Seen& seen, std::vector<std::string> idle) {
+    const std::string all = kit::joined(idle);
+    std::erase_if(idle, [&seen](const std::string& name) { return seen.attended.contains(name); });
+    return idle.empty() ? "waiting until no program is connected to " + all : "stop " + kit::joined(idle);
 }
 
 /// Explains why the data centre cannot get the nodes that it needs, unless the add command is to blame. `idle` names
@@ -53,12 +47,14 @@ std::string obstacle_to_growth(const Seen& seen, const thrift::CapacityAdvice& a
     const std::string limit = "--max-nodes is " + std::to_string(rules.most);
     if (advice.have >= rules.most) return limit;
     if (!advice.down.empty()) return "these nodes are down: " + kit::joined(advice.down);
+    for (const std::string& name : advice.waiting)
+        if (has_no_room(seen, name)) return "the disk of " + name + ", which is waiting to join, is full";
     if (!advice.waiting.empty()) return {};
     if (!rules.adds) return "no node is waiting to join, and it has no --add-command";
     if (const thrift::NodeStanding* node = find_misplaced(seen, advice.datacentre))
         return node->name + " has started in the data centre " + node->datacentre + ": fix or stop that node";
     if (advice.have + std::ssize(idle) >= rules.most)
-        return limit + ", which includes the machines of removed nodes: stop " + kit::joined(idle);
+        return limit + ", which includes the machines of removed nodes: " + advice_on_idle(seen, idle);
     return {};
 }
 
@@ -80,18 +76,12 @@ Step Autoscale::added(const std::string& node, bool well, const std::string& how
 
 void Autoscale::returned(const std::string& node, bool well, std::int64_t now) {
     machines_.returned(node, well, now);
-    if (const auto release = returned_.find(node); release != returned_.end()) release->second.has_failed = !well;
-}
-
-Memory Autoscale::memory() const {
-    Memory out = machines_.memory();
-    out.removals = removals_;
-    return out;
+    removed_.released(node, well);
 }
 
 void Autoscale::recall(Memory memory) {
-    removals_ = std::exchange(memory.removals, {});
-    machines_.recall(std::move(memory));
+    machines_.recall(std::move(memory.ordered));
+    removed_.recall(std::move(memory.removed));
 }
 
 void Autoscale::look_for_twins(const Seen& seen, std::int64_t now) {
@@ -125,53 +115,10 @@ std::vector<std::string> Autoscale::find_waiting(const thrift::CapacityAdvice& a
     return waiting;
 }
 
-/// Finds the autoscaler's machines whose nodes have left the ring. They are detected from the cluster's state, because
-/// the removal may have been requested before this autoscaler started.
-void Autoscale::find_leaving(const Seen& seen, std::int64_t now) {
-    std::erase_if(returned_, [&](const auto& one) {
-        const auto& [name, release] = one;
-        return is_in_use(seen, name) || (!release.has_failed && now - release.since >= stops_within_s);
-    });
-    for (const thrift::NodeStanding& node : seen.nodes) {
-        // Skip nodes that were never in a ring (epoch 0). Also skip force-removed nodes, because the operator decides
-        // what happens to their machines.
-        if (node.state == "down" || node.epoch == 0 || !is_own_name(node) || given_up_.contains(node.name)) continue;
-        if (!machines_.is_awaited(node.name) && !is_in_use(seen, node.name) && !returned_.contains(node.name))
-            leaving_.insert(node.name);
-    }
-    if (seen.moves) return;
-    removals_.clear();
-    // A node whose name is in use again is not leaving: its removal was cancelled, or a new machine has the name.
-    std::erase_if(leaving_, [&](const std::string& name) { return is_in_use(seen, name); });
-}
-
-/// Releases the machines of removed nodes once rebalancing has finished, they hold no hints and nothing uses them.
-void Autoscale::release_removed(const Seen& seen, std::int64_t now, std::vector<Step>& out) {
-    find_leaving(seen, now);
-    for (auto at = leaving_.begin(); at != leaving_.end();) {
-        // Keep the machine if its node holds hints, or knows a newer ring in which it may be a member.
-        const bool is_needed = std::ranges::any_of(seen.nodes, [&](const auto& node) {
-            return node.name == *at && (node.hints_kept != 0 || node.epoch > seen.epoch);
-        });
-        if (seen.moves || is_needed || seen.attended.contains(*at)) {
-            ++at;
-            continue;
-        }
-        out.push_back(remove_step(seen, *at));
-        returned_[*at] = {out.back(), now};
-        at = leaving_.erase(at);
-    }
-    for (auto& [name, release] : returned_) {
-        if (now - release.since < stops_within_s) continue;
-        release.since = now;
-        out.push_back(release.step);
-    }
-}
-
 /// Cancels the autoscaler's own removal of a node that is needed again. This is possible because a leaving node is
 /// still a member and serves requests. An operator's plan is never cancelled.
 bool Autoscale::cancel_removal(const Seen& seen, std::vector<Step>& out) {
-    const auto is_ours = [this](const std::string& name) { return removals_.contains(name); };
+    const auto is_ours = [this](const std::string& name) { return removed_.is_being_removed(name); };
     for (const thrift::CapacityAdvice& advice : seen.advice) {
         if (std::min(advice.wanted, rules_.most) <= advice.have || std::ranges::none_of(advice.leaving, is_ours))
             continue;
@@ -202,11 +149,9 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
     for (; waiting + coming < std::min(lack.nodes, lack.machines); ++coming) {
         const std::optional<Place> where = machines_.place(seen, advice.datacentre, lack.where, now);
         if (!where) break;
-        std::set<std::string> taken = given_up_;
+        std::set<std::string> taken = removed_.reserved_names();
         taken.merge(machines_.awaited());
         taken.merge(machines_.set_aside());
-        for (const auto& [name, release] : returned_)
-            if (release.has_failed) taken.insert(name);
         std::string name = free_name(seen, advice.datacentre, taken);
         // A broken machine is one whose node never appeared. If the broken machines use up the rest of --max-nodes,
         // request one of their names again instead of a new name. The add command then starts a machine only if the
@@ -246,6 +191,8 @@ std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& se
     // If no requested machine is expected, for example after a failed command, go on with the nodes that are waiting.
     if (known.size() < lack.nodes && rules_.adds && order(seen, advice, lack, known.size(), now, out))
         return std::nullopt;
+    // No machine is requested in place of one with a full disk, because the next one would be set up in the same way.
+    std::erase_if(known, [&seen](const std::string& name) { return has_no_room(seen, name); });
     known.resize(std::min(known.size(), lack.nodes));
     return known;
 }
@@ -272,8 +219,8 @@ void Autoscale::grow(const Seen& seen, const thrift::CapacityAdvice& advice, std
     if (newcomers->size() < lack.nodes && lack.machines < lack.nodes && rules_.adds)
         log_once(out, advice.datacentre,
                  name_of(advice) + " " + needs + ", but --max-nodes is " + std::to_string(rules_.most) +
-                     ". The machines of removed nodes are still running and count towards it: stop " +
-                     kit::joined(find_idle(seen, advice.datacentre, machines_.awaited())));
+                     ". The machines of removed nodes are still running and count towards it: " +
+                     advice_on_idle(seen, find_idle(seen, advice.datacentre, machines_.awaited())));
     if (newcomers->empty())
         return log_once(out, advice.datacentre, name_of(advice) + " " + needs + ", but no node is waiting to join");
     Step step;
@@ -343,11 +290,9 @@ void Autoscale::note_silent(const Seen& seen, std::int64_t now) {
 void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& advice, std::int64_t now,
                              std::vector<Step>& out) {
     if (rules_.replace_dead_after == 0) return;
-    const auto is_one = [&seen](const thrift::NodeStanding& node) { return is_dead(seen, node); };
-    const auto dead = std::ranges::find_if(seen.nodes, is_one);
-    if (dead == seen.nodes.end() || std::ranges::count_if(seen.nodes, is_one) != 1 || !is_in(*dead, advice.datacentre))
-        return;
-    if (now - silent_since_.at(dead->name) < rules_.replace_dead_after) return;
+    if (find_dead(seen).size() != 1) return;
+    const auto dead = std::ranges::find_if(seen.nodes, [&seen](const auto& node) { return is_dead(seen, node); });
+    if (!is_in(*dead, advice.datacentre) || now - silent_since_.at(dead->name) < rules_.replace_dead_after) return;
     Step step;
     step.kind = Step::Kind::join;
     step.datacentre = advice.datacentre;
@@ -365,8 +310,9 @@ void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& adv
             return log_once(out, advice.datacentre, dead->name + " is down, and no node is waiting to replace it");
         // The nodes that were requested for the load join in the same plan, so that the data moves only once.
         step.nodes = advice.waiting;
-        std::erase_if(step.nodes,
-                      [&](const auto& name) { return name == newcomers->front() || machines_.is_given_back(name); });
+        std::erase_if(step.nodes, [&](const auto& name) {
+            return name == newcomers->front() || machines_.is_given_back(name) || has_no_room(seen, name);
+        });
         step.nodes.resize(std::min(step.nodes.size(), lack_of(seen, advice).nodes));
         step.nodes.insert(step.nodes.begin(), newcomers->front());
         step.sentence = dead->name + " is down: replacing it with " + kit::joined(step.nodes);
@@ -377,9 +323,7 @@ void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& adv
 }
 
 std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::int64_t now) const {
-    std::vector<std::string> dead;
-    for (const thrift::NodeStanding& node : seen.nodes)
-        if (is_dead(seen, node)) dead.push_back(node.name);
+    const std::vector<std::string> dead = find_dead(seen);
     const auto is_overdue = [&](const std::string& name) {
         const auto since = silent_since_.find(name);
         return since != silent_since_.end() && now - since->second >= rules_.replace_dead_after;
@@ -394,16 +338,7 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
             parts.push_back(
                 "will not replace " + kit::joined(dead) +
                 ", because several nodes being down may indicate a network partition: restart or force-remove them");
-        const auto is_here = [&advice](const Step& step) {
-            return advice.datacentre.empty() || step.datacentre == advice.datacentre;
-        };
-        for (const auto& [name, release] : returned_)
-            if (release.has_failed && is_here(release.step))
-                parts.push_back("could not release the machine of " + name + " and will try again: see its log");
-        for (const std::string& name : leaving_)
-            if (seen.attended.contains(name) && is_here(remove_step(seen, name)))
-                parts.push_back("keeps the machine of " + name +
-                                ", which has left, while a backup or another program is connected to its admin port");
+        std::ranges::move(removed_.troubles(seen, advice.datacentre), std::back_inserter(parts));
         if (const auto refusal = refusals_.find(advice.datacentre); refusal != refusals_.end())
             parts.push_back("had a plan rejected: " + refusal->second);
         for (const std::string& part : parts) {
@@ -421,9 +356,7 @@ void Autoscale::notice_restore(const Seen& seen, std::int64_t now, std::vector<S
     log_once(out, "", "the cluster has returned to an earlier ring, as after a restore: continuing with that ring");
     epoch_ = seen.epoch;
     older_since_.reset();
-    // The restored members may lack the data that these nodes have handed over.
-    leaving_.clear();
-    std::erase_if(returned_, [](const auto& one) { return one.second.has_failed; });
+    removed_.keep_all();
 }
 
 std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
@@ -437,16 +370,14 @@ std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
         return out;
     }
     epoch_ = seen.epoch;
-    for (std::string& sentence : machines_.look(seen, now)) {
-        Step step;
-        step.sentence = std::move(sentence);
-        out.push_back(std::move(step));
-    }
+    for (std::string& sentence : machines_.look(seen, now)) out.emplace_back().sentence = std::move(sentence);
+    removed_.look(seen, machines_.awaited(), now);
     for (const auto& [name, where] : machines_.to_return(now))
-        out.push_back({Step::Kind::remove, where.first, where.second, {name}, "", true, "releasing machine " + name});
+        out.push_back(remove_step(name, where, "releasing machine " + name));
     look_for_twins(seen, now);
     note_silent(seen, now);
-    release_removed(seen, now, out);
+    for (const auto& [name, where] : removed_.due(seen, now))
+        out.push_back(remove_step(name, where, name + " has left the cluster"));
     if (seen.moves) {
         const bool is_any_down = std::ranges::any_of(seen.advice, [](const auto& one) { return !one.down.empty(); });
         if (cancel_removal(seen, out) && !is_any_down) return out;

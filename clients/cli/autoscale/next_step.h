@@ -14,7 +14,9 @@
 #include <utility>
 #include <vector>
 
+#include "autoscale/memory.h"
 #include "autoscale/ordered_machines.h"
+#include "autoscale/removed_machines.h"
 #include "autoscale/seen.h"
 
 namespace ashlar::cli::autoscale {
@@ -62,22 +64,16 @@ public:
     void agreed(std::int64_t epoch) { epoch_ = std::max(epoch_, epoch); }
     bool is_outdated(const Seen& seen) const { return seen.epoch < epoch_; }
     /// Records that the node's removal has been committed.
-    void leaves(const std::string& node) {
-        leaving_.insert(node);
-        removals_.insert(node);
-    }
+    void leaves(const std::string& node) { removed_.decommissioned(node); }
     /// Records that the dead node's forced removal has been committed.
-    void gave_up(const std::string& dead) {
-        given_up_.insert(dead);
-        leaving_.erase(dead);
-    }
+    void gave_up(const std::string& dead, std::int64_t now) { removed_.force_removed(dead, now); }
     /// Records that the cluster has rejected a step, for the reason in `sentence`.
     void refused(const std::string& datacentre, const std::string& sentence) { refusals_[datacentre] = sentence; }
 
     /// Returns a message for `ashlar status` about each data centre in which scaling has failed. Call this after
     /// carrying out the steps of next().
     std::map<std::string, std::string> troubles(const Seen& seen, std::int64_t now) const;
-    Memory memory() const;
+    Memory memory() const { return {machines_.memory(), removed_.record()}; }
     /// Restores the state of an earlier autoscaler. Call this before the first next().
     void recall(Memory memory);
 
@@ -95,19 +91,11 @@ private:
         std::string datacentre;
         std::set<std::string> nodes;  ///< Their node IDs.
     };
-    /// The release of a removed node's machine.
-    struct Release {
-        Step step;
-        std::int64_t since = 0;
-        bool has_failed = false;
-    };
     void notice_restore(const Seen& seen, std::int64_t now, std::vector<Step>& out);
     void look_for_twins(const Seen& seen, std::int64_t now);
     std::vector<std::string> find_waiting(const thrift::CapacityAdvice& advice, std::int64_t now,
                                           std::vector<Step>& out);
-    void find_leaving(const Seen& seen, std::int64_t now);
     void note_silent(const Seen& seen, std::int64_t now);
-    void release_removed(const Seen& seen, std::int64_t now, std::vector<Step>& out);
     bool cancel_removal(const Seen& seen, std::vector<Step>& out);
     bool order(const Seen& seen, const thrift::CapacityAdvice& advice, const Lack& lack, std::size_t waiting,
                std::int64_t now, std::vector<Step>& out);
@@ -123,14 +111,11 @@ private:
     Rules rules_;
     std::int64_t epoch_ = 0;  ///< The newest ring epoch that any node has reported.
     OrderedMachines machines_;
-    std::map<std::string, Twins> twins_;  ///< By node name.
-    std::set<std::string> leaving_;
-    std::set<std::string> removals_;                      ///< See Memory::removals.
+    RemovedMachines removed_;
+    std::map<std::string, Twins> twins_;                  ///< By node name.
     std::map<std::string, std::int64_t> unneeded_since_;  ///< For the autoscaler's machines that are waiting to join.
     /// For each member that is down, the time at which it was last heard from.
     std::map<std::string, std::int64_t> silent_since_;
-    std::set<std::string> given_up_;               ///< Force-removed nodes, whose machines may still exist.
-    std::map<std::string, Release> returned_;      ///< By node name.
     std::map<std::string, std::string> refusals_;  ///< The latest rejected step, by data centre.
     /// The messages that were already logged and must not be repeated, by data centre.
     std::map<std::string, std::set<std::string>> logged_;

@@ -163,11 +163,20 @@ std::optional<Seen> Operator::look() {
         carry_out(step);
     }
     if (const thrift::ChangeRingRequest* request = targets_.due(seen->epoch, now())) {
-        ask_each(session_, *request);
-        tell_members(session_, *seen, *request);
+        told_ = *seen;
+        send_targets(*request);
     }
     leave_note(machines_.seen());
     return *seen;
+}
+
+void Operator::withdraw_targets() {
+    if (const thrift::ChangeRingRequest* request = targets_.withdrawal()) send_targets(*request);
+}
+
+void Operator::send_targets(const thrift::ChangeRingRequest& request) {
+    ask_each(session_, request);
+    tell_members(session_, told_, request);
 }
 
 void Operator::recall() {
@@ -280,7 +289,7 @@ void Operator::change_members(const Step& step) {
     next_.agreed(planned->epoch);
     if (leaves)
         for (const std::string& name : step.nodes) next_.leaves(name);
-    if (!step.dead.empty()) next_.gave_up(step.dead);
+    if (!step.dead.empty()) next_.gave_up(step.dead, now());
 }
 
 }  // namespace ashlar::cli::autoscale

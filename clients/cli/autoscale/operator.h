@@ -43,6 +43,8 @@ public:
 
     /// Polls the cluster once and carries out the steps that are due. Returns the cluster's state, if a node answered.
     std::optional<Seen> look();
+    /// Tells the nodes that this autoscaler's targets no longer apply. Call this after the last look().
+    void withdraw_targets();
 
 private:
     /// Fetches the cluster's state, and passes over nodes that are cut off, behind or have left, as long as there are
@@ -57,6 +59,7 @@ private:
     void carry_out(const Step& step);
     void run_command(const std::string& command, bool adds, const Step& step);
     void change_members(const Step& step);
+    void send_targets(const thrift::ChangeRingRequest& request);
 
     const Wanted& wanted_;
     Session& session_;
@@ -70,6 +73,7 @@ private:
     const std::pair<std::int64_t, std::int64_t> clocks_;
     MachineCommands commands_;
     TargetsNotice targets_{wanted_.rules, wanted_.look_every_s};
+    Seen told_;  ///< The cluster when the targets were last sent.
     bool has_recalled_ = false;
     thrift::AutoscaleNote noted_;  ///< The last note that was sent or loaded.
     std::int64_t note_again_ = 0;

@@ -10,7 +10,7 @@
 namespace ashlar::cli::autoscale {
 namespace {
 
-using BrokenState = Memory::Broken::State;
+using BrokenState = Orders::Broken::State;
 
 constexpr std::int64_t patience_least_s = 15 * 60;
 constexpr std::int64_t retry_most_s = 30 * 60;
@@ -24,10 +24,6 @@ constexpr std::int64_t rack_known_s = 30 * 24 * 3600;
 /// How long to wait before reusing a released machine's name. Names must be reused, because the operator may have
 /// issued certificates for only a fixed set of them.
 constexpr std::int64_t name_rests_s = 3600;
-
-bool lies_in(const Place& where, const std::string& datacentre) {
-    return datacentre.empty() || where.first == datacentre;
-}
 
 /// Returns the pause before the next attempt to start a machine. It doubles from one minute up to 30 minutes.
 std::int64_t pause_after(std::int64_t tries) {
@@ -89,10 +85,10 @@ void OrderedMachines::order(const std::string& node, const Place& where, std::in
     memory_.broken.erase(node);
 }
 
-std::string OrderedMachines::fail(const Memory::Order& order, std::string why, std::int64_t now) {
+std::string OrderedMachines::fail(const Orders::Order& order, std::string why, std::int64_t now) {
     // Machines that were requested together count as one attempt.
     const bool is_another_try = now >= next_try(order.where);
-    Memory::Rack& rack = memory_.racks[order.where];
+    Orders::Rack& rack = memory_.racks[order.where];
     if (is_another_try) ++rack.tries;
     rack.failed = now;
     rack.why = std::move(why);
@@ -159,7 +155,7 @@ std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(std::int64
 
 void OrderedMachines::give_back(const std::string& node, const Place& where, std::int64_t now) {
     // The record is backdated, so that to_return() releases the machine at once.
-    memory_.broken.try_emplace(node, Memory::Broken{where, BrokenState::is_returned_now, now - retry_most_s});
+    memory_.broken.try_emplace(node, Orders::Broken{where, BrokenState::is_returned_now, now - retry_most_s});
 }
 
 void OrderedMachines::returned(const std::string& node, bool well, std::int64_t now) {
@@ -202,7 +198,7 @@ bool OrderedMachines::is_given_back(const std::string& node) const {
 std::vector<std::string> OrderedMachines::troubles(const Seen& seen, const std::string& datacentre,
                                                    std::int64_t now) const {
     std::vector<std::string> out, racks, left;
-    const Memory::Rack* last = nullptr;
+    const Orders::Rack* last = nullptr;
     // A rack that is being retried is still reported if the cluster is waiting for the outcome.
     const bool is_waiting = std::ranges::any_of(
         seen.advice, [&](const auto& advice) { return advice.datacentre == datacentre && is_short(advice); });

@@ -15,10 +15,8 @@
 
 namespace ashlar::cli::autoscale {
 
-using Place = std::pair<std::string, std::string>;  ///< A data centre and a rack.
-
-/// The state that is passed on to the next autoscaler (memory.h). Times are in seconds.
-struct Memory {
+/// What the next autoscaler must know about requested machines (memory.h). Times are in seconds.
+struct Orders {
     struct Order {
         Place where;
         std::int64_t since = 0;  ///< When the add command started or, if it has succeeded, when it ended.
@@ -41,8 +39,6 @@ struct Memory {
     std::map<std::string, Order> orders;  ///< By node name.
     std::map<Place, Rack> racks;
     std::map<std::string, Broken> broken;  ///< By node name.
-    /// The nodes whose removal the autoscaler has committed, until that rebalancing ends.
-    std::set<std::string> removals;
 };
 
 class OrderedMachines {
@@ -86,12 +82,12 @@ public:
     /// word "autoscale", as in "autoscale cannot start nodes in rack r1 ...".
     std::vector<std::string> troubles(const Seen& seen, const std::string& datacentre, std::int64_t now) const;
 
-    const Memory& memory() const { return memory_; }
-    void recall(Memory memory) { memory_ = std::move(memory); }
+    const Orders& memory() const { return memory_; }
+    void recall(Orders memory) { memory_ = std::move(memory); }
 
 private:
     /// Records that the rack has failed to supply the machine. Returns the part of the log message about the retry.
-    std::string fail(const Memory::Order& order, std::string why, std::int64_t now);
+    std::string fail(const Orders::Order& order, std::string why, std::int64_t now);
     bool is_passed_over(const Place& where, std::int64_t now) const;
     /// The earliest time at which a machine may be requested in this rack again.
     std::int64_t next_try(const Place& where) const;
@@ -99,7 +95,7 @@ private:
 
     bool returns_;
     std::int64_t patience_s_;  ///< After a successful add command, the node has this long to appear in the cluster.
-    Memory memory_;
+    Orders memory_;
 };
 
 /// Formats a duration, for example as "2 min".

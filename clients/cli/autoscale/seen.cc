@@ -26,12 +26,21 @@ bool is_in(const thrift::NodeStanding& node, const std::string& datacentre) {
     return datacentre.empty() || node.datacentre == datacentre;
 }
 
+bool lies_in(const Place& where, const std::string& datacentre) {
+    return datacentre.empty() || where.first == datacentre;
+}
+
 bool is_new(const thrift::NodeStanding& node) {
     return !node.member && node.state != "down" && node.epoch == 0;
 }
 
 bool is_member(const Seen& seen, const std::string& name) {
     return std::ranges::any_of(seen.nodes, [&](const auto& node) { return node.member && node.name == name; });
+}
+
+bool has_no_room(const Seen& seen, const std::string& name) {
+    return std::ranges::any_of(
+        seen.nodes, [&](const auto& node) { return node.name == name && is_new(node) && node.disk == "full"; });
 }
 
 bool is_dead(const Seen& seen, const thrift::NodeStanding& node) {
@@ -41,13 +50,22 @@ bool is_dead(const Seen& seen, const thrift::NodeStanding& node) {
            }));
 }
 
+std::vector<std::string> find_dead(const Seen& seen) {
+    std::vector<std::string> out;
+    for (const thrift::NodeStanding& node : seen.nodes)
+        if (is_dead(seen, node)) out.push_back(node.name);
+    return out;
+}
+
 std::string stall_of(const Seen& seen) {
     if (!seen.moves) return {};
     if (seen.is_paused) return "rebalancing is paused: run `ashlar cluster resume`";
-    std::vector<std::string> dead;
+    if (const std::vector<std::string> dead = find_dead(seen); !dead.empty())
+        return "rebalancing needs these nodes that are down: " + kit::joined(dead);
     for (const thrift::NodeStanding& node : seen.nodes)
-        if (is_dead(seen, node)) dead.push_back(node.name);
-    return dead.empty() ? "" : "rebalancing needs these nodes that are down: " + kit::joined(dead);
+        if (node.member && node.cannot_receive)
+            return node.name + " cannot receive its data: its disk is full or hangs";
+    return {};
 }
 
 bool reaches_majority(const std::vector<thrift::NodeStanding>& nodes) {

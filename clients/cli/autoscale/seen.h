@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "ashlar_admin_types.h"
 
 namespace ashlar::cli::autoscale {
+
+using Place = std::pair<std::string, std::string>;  ///< A data centre and a rack.
 
 struct Seen {
     std::vector<thrift::CapacityAdvice> advice;
@@ -32,12 +35,17 @@ bool is_former_member(const thrift::NodeStanding& node);
 bool is_short(const thrift::CapacityAdvice& advice);
 /// Whether the node is in the data centre. An empty `datacentre` matches every node.
 bool is_in(const thrift::NodeStanding& node, const std::string& datacentre);
+bool lies_in(const Place& where, const std::string& datacentre);
 /// Whether the node is up and waiting to join for the first time.
 bool is_new(const thrift::NodeStanding& node);
 bool is_member(const Seen& seen, const std::string& name);
+/// Whether a node of this name is waiting to join, but could not store any data because its disk is full.
+bool has_no_room(const Seen& seen, const std::string& name);
 /// Whether the node is a member that is down and blocks ring changes. This excludes a force-removed node, which stays a
 /// member until its partitions have moved.
 bool is_dead(const Seen& seen, const thrift::NodeStanding& node);
+/// Returns the names of the nodes for which is_dead() is true.
+std::vector<std::string> find_dead(const Seen& seen);
 /// Explains why a rebalancing cannot finish by itself, or returns an empty string. The autoscaler can do nothing else
 /// until it has finished.
 std::string stall_of(const Seen& seen);

@@ -26,6 +26,12 @@ public:
         again_at_ = now + renew_s;
         return &request_;
     }
+    /// Returns the request that withdraws the targets, or null if none have been sent. Call this before exiting, so
+    /// that they do not hold back an autoscaler with other targets until they expire.
+    const thrift::ChangeRingRequest* withdrawal() {
+        request_.autoscale.lasts_s = 0;
+        return epoch_ ? &request_ : nullptr;
+    }
 
 private:
     static constexpr std::int64_t renew_s = 60;

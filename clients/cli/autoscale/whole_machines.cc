@@ -36,6 +36,8 @@ thrift::NodeStanding as_one(const Standings& all) {
         out.epoch = std::max(out.epoch, node.epoch);
         out.hints_kept += node.hints_kept;
         out.hints_owed += node.hints_owed;
+        if (node.disk == "full") out.disk = node.disk;
+        out.cannot_receive = out.cannot_receive || node.cannot_receive;
     }
     return out;
 }

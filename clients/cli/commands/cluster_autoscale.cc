@@ -24,14 +24,16 @@ Exit run(const AutoscaleOptions& wanted, Session& session) {
              (wanted.dry_run ? "; this is a dry run, so nothing will change" : ""));
     const std::int64_t usual_ms = wanted.look_every_s * 1000;
     if (wanted.release.name.empty()) {
-        for (autoscale::Operator at(wanted, session, log_line); interrupted() == 0; pause_unless_interrupted(usual_ms))
-            at.look();
+        autoscale::Operator autoscaler(wanted, session, log_line);
+        for (; interrupted() == 0; pause_unless_interrupted(usual_ms)) autoscaler.look();
+        autoscaler.withdraw_targets();
         return Exit::ok;
     }
     kubernetes::Scaler scaler(wanted, wanted.release, kubernetes::api_server_of_pod(wanted.account_directory), session,
                               log_line);
     while (interrupted() == 0)
         pause_unless_interrupted(scaler.look() ? std::min<std::int64_t>(usual_ms, 2000) : usual_ms);
+    scaler.withdraw_targets();
     return Exit::ok;
 }
 

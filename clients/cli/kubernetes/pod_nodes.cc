@@ -20,6 +20,12 @@ client::KeyPaths node_key_paths() {
             variable("ASHLAR_SECURITY_AUTHORITY")};
 }
 
+Result<thrift::StatusResponse> status_with_counters(Connection<Admin>& node) {
+    thrift::StatusRequest request;
+    request.__set_counters(true);
+    return node.ask(Repeat::never, &Admin::status, request);
+}
+
 }  // namespace
 
 Route PodNodes::route(const std::string& pod) const {
@@ -41,15 +47,17 @@ Result<thrift::StatusResponse> PodNodes::status(const std::string& pod) const {
     Connection<Admin> node(route(pod));
     node.take_waiting();
     auto out = node.ask(Repeat::never, &Admin::status);
-    if (out && has_left(*out)) {
-        thrift::StatusRequest request;
-        request.__set_counters(true);
-        out = node.ask(Repeat::never, &Admin::status, request);
-    }
+    if (out && has_left(*out)) out = status_with_counters(node);
     // A host name can briefly resolve to an address that another pod has taken over.
     if (out && !pod.empty() && out->name != pod)
         return failed("the node at the address of " + pod + " is " + out->name);
     return out;
+}
+
+bool PodNodes::is_unattended(const std::string& pod) const {
+    Connection<Admin> node(route(pod));
+    const auto status = status_with_counters(node);
+    return status && status->name == pod && !autoscale::is_attended(*status);
 }
 
 Result<thrift::StatusResponse> PodNodes::own_status(const std::string& pod) const {

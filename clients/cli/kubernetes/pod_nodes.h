@@ -27,6 +27,8 @@ public:
     Route route(const std::string& pod) const;
     /// The status of a node that has left includes its counters, which autoscale::is_attended needs.
     Result<thrift::StatusResponse> status(const std::string& pod) const;
+    /// Whether the node confirms that no other program is connected to its admin port.
+    bool is_unattended(const std::string& pod) const;
     /// Returns the status of the caller's own node, which is asked locally first and then by its host name.
     Result<thrift::StatusResponse> own_status(const std::string& pod) const;
     /// Returns the first of the first three pods, other than `except`, whose node responds and is a member. A node that

@@ -212,6 +212,10 @@ ScaleStep ScaleDecision::shrink(const ScaleFacts& facts, const thrift::CapacityA
         return trouble(hold("not scaling down, because the last pod is " + out.nodes.back().name + ", and its zone " +
                             out.nodes.back().rack + " already has fewer nodes than another"));
     out.nodes.erase(out.nodes.begin(), out.nodes.begin() + stay);
+    // Once its node had left, the pod would have to be kept for that program, and would stand in the way of growth.
+    if (facts.attended && *facts.attended >= release_.ordinal(out.nodes.front().name))
+        return trouble(hold("not scaling down while a backup or another program is connected to the admin port of " +
+                            release_.pod(*facts.attended) + ", or that port does not respond"));
     out.sentence =
         kit::text("the cluster needs only ", keep, " nodes: decommissioning ", kit::joined(member_names(out.nodes)));
     return out;

@@ -25,6 +25,8 @@ struct ScaleFacts {
     std::map<int, Pod> members = {};
     /// The pods beyond the StatefulSet's number that are not terminating. They are read only if a member's is missing.
     std::vector<int> surplus = {};
+    /// The highest pod that the cluster could do without, but that a backup or another program may be using.
+    std::optional<int> attended = {};
 };
 
 }  // namespace ashlar::cli::kubernetes

@@ -52,6 +52,11 @@ bool Scaler::look() {
            (step.kind != ScaleStep::Kind::none || !facts->spare.empty() || facts->set.existing > facts->set.replicas);
 }
 
+void Scaler::withdraw_targets() {
+    if (const auto* request = targets_.withdrawal())
+        for (const std::string& pod : running_) (void)nodes_.change_ring(pod, "targets", *request);
+}
+
 Result<ScaleFacts> Scaler::gather() {
     // The StatefulSet is read first, so that a step fails if it has changed since any of the facts was gathered.
     const auto set = objects_.stateful_set();
@@ -67,6 +72,7 @@ Result<ScaleFacts> Scaler::gather() {
         if (auto pod = objects_.pod(ordinal)) spare.pod = std::move(*pod);
         if (auto status = nodes_.status(release_.pod(ordinal))) spare.status = std::move(*status);
     }
+    facts.attended = find_attended(*facts.seen);
     if (!set->is_changing && set->ready >= needed) return facts;
     for (const std::string& name : member_names(facts.seen->nodes))
         if (const int ordinal = release_.ordinal(name); ordinal >= 0)
@@ -78,6 +84,18 @@ Result<ScaleFacts> Scaler::gather() {
             pod && pod->phase != Pod::Phase::missing && pod->phase != Pod::Phase::terminating)
             facts.surplus.push_back(ordinal);
     return facts;
+}
+
+std::optional<int> Scaler::find_attended(const autoscale::Seen& seen) const {
+    int surplus = 0;
+    for (const thrift::CapacityAdvice& advice : seen.advice)
+        if (advice.state == "ample") surplus = std::max(surplus, advice.have - advice.wanted);
+    for (int ordinal = pods_needed(release_, seen.nodes) - 1; ordinal >= 0 && surplus > 0; --ordinal) {
+        if (!autoscale::is_member(seen, release_.pod(ordinal))) continue;
+        if (!nodes_.is_unattended(release_.pod(ordinal))) return ordinal;
+        --surplus;
+    }
+    return std::nullopt;
 }
 
 std::optional<autoscale::Seen> Scaler::see() {

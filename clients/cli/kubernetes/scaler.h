@@ -21,9 +21,13 @@ public:
     /// Polls once and carries out the step that is due. Returns true if pods are about to come or go, so that the next
     /// poll should follow soon.
     bool look();
+    /// Tells the nodes that this autoscaler's targets no longer apply. Call this after the last look().
+    void withdraw_targets();
 
 private:
     Result<ScaleFacts> gather();
+    /// Returns the value of ScaleFacts::attended.
+    std::optional<int> find_attended(const autoscale::Seen& seen) const;
     /// Returns the cluster's state, if a member responds.
     std::optional<autoscale::Seen> see();
     void recall();

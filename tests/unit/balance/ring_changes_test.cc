@@ -245,6 +245,52 @@ TEST_F(RingChangesTest, TheAdviceFollowsTheAutoscalersTargetsUntilTheyExpire) {
     EXPECT_EQ(ask(advice).ring->advice.at(0).wanted, have) << "that autoscaler has ended";
 }
 
+TEST_F(RingChangesTest, OfTwoAutoscalersNeitherIsAdvisedToRemoveANodeThatTheOtherNeeds) {
+    const server::CapacityRules small{.least = 3, .ample_for = seconds(20)}, large{.least = 4};
+    const auto send = [this](Action action, const server::CapacityRules& rules, Duration lasts = seconds(200)) {
+        server::RingRequest request;
+        request.action = action;
+        request.rules = rules;
+        request.note.lasts = lasts;
+        cluster_.run(seconds(1));
+        return ask(request);
+    };
+    const auto wanted = [&] { return send(Action::advice, small).ring->advice.at(0).wanted; };
+    for (const std::uint32_t node : {1u, 2u, 3u, 4u}) cluster_.at(node).step(port::BusyMeasured{50, nullptr});
+    cluster_.run(seconds(130));
+    send(Action::targets, large);
+    EXPECT_EQ(wanted(), 4u) << "an autoscaler asks for advice before it sends its targets";
+    send(Action::targets, large, seconds(0));
+    EXPECT_EQ(wanted(), 3u) << "the other autoscaler has exited";
+    send(Action::targets, large);
+    cluster_.run(seconds(150));
+    send(Action::targets, small);
+    EXPECT_EQ(wanted(), 4u);
+    cluster_.run(seconds(60));
+    EXPECT_EQ(wanted(), 3u) << "the other autoscaler was killed";
+}
+
+TEST_F(RingChangesTest, TheStatusEstimatesHowLongARebuildWillTake) {
+    const NodeId rebuilt = cluster_.at(2).ledger->state().node;
+    std::uint32_t left_milli = 600;
+    cluster_.change([&](std::uint32_t, wire::Message& message) {
+        if (auto* gossip = std::get_if<wire::GossipDelta>(&message))
+            for (wire::RosterEntry& entry : gossip->entries)
+                if (entry.node == rebuilt) entry.refilling_milli = left_milli;
+    });
+    const auto warnings_after = [this](Duration time) {
+        cluster_.run(time);
+        return kit::joined(ask({}).ring->warnings);
+    };
+    EXPECT_EQ(warnings_after(seconds(30)), "node 2 is being rebuilt, and no progress has been measured yet");
+    for (; left_milli > 540; left_milli -= 10) cluster_.run(seconds(10));
+    EXPECT_TRUE(warnings_after(seconds(4)).starts_with("node 2 is being rebuilt, which will take about "));
+    cluster_.lose({4});
+    EXPECT_EQ(warnings_after(seconds(4)), "node 2 is being rebuilt, and may need these nodes that are down: node 4");
+    left_milli = 0;
+    EXPECT_EQ(warnings_after(seconds(30)), "");
+}
+
 TEST_F(RingChangesTest, APlanCannotBeCommittedTwiceOrWhenOutdated) {
     server::RingRequest request = plan();
     request.leave = {"node 2"};

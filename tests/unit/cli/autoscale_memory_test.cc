@@ -60,7 +60,7 @@ struct Cloud : East {
         std::erase_if(seen.nodes, [&](const auto& node) { return node.name == step.dead; });
         for (thrift::NodeStanding& node : seen.nodes)
             node.member = node.member || std::ranges::count(step.nodes, node.name) != 0;
-        if (!step.dead.empty()) scale.gave_up(step.dead);
+        if (!step.dead.empty()) scale.gave_up(step.dead, now());
         seen.advice[0].waiting.clear();
         seen.advice[0].down.clear();
         const auto have =
@@ -267,13 +267,14 @@ TEST(AutoscaleFailures, AnUnfinishedAddCommandIsRunAgainAfterTheAutoscalerRestar
 
 TEST(AutoscaleFailures, TheSavedStatePreservesSpecialCharactersAndSkipsInvalidLines) {
     Memory memory;
-    memory.racks[{"east", "hall \"b\" 2"}] = {4, 90, true, "it ended \\ badly"};
+    memory.ordered.racks[{"east", "hall \"b\" 2"}] = {4, 90, true, "it ended \\ badly"};
     const std::string text = memory_text(memory, 100, 5000);
-    const Memory read =
+    const Orders read =
         memory_of("later \"a\" \"b\" 1 \"c\"\nrack \"east\n" + text +
                       "broken \"east\" \"r1\" 4000 \"shop\" 0\nbroken \"east\" \"r1\" 4000 \"east-4\" 7\n"
                       "order \"east\" \"r1\" 9000 \"east-5\"\n",
-                  20, 5060);
+                  20, 5060)
+            .ordered;
     ASSERT_EQ(read.racks.size(), 1u);
     const auto& [where, rack] = *read.racks.begin();
     EXPECT_EQ(where.second, "hall \"b\" 2");

@@ -154,29 +154,6 @@ TEST(Autoscale, AcceptsAnOlderRingThatAllRunningNodesHaveKeptForAMinute) {
     EXPECT_EQ(steps[1].kind, Kind::join);
 }
 
-TEST(Autoscale, ReleasesTheMachineOfANodeWhoseRemovalBeganBeforeTheAutoscalerStarted) {
-    East east(5);
-    for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = 7;
-    east.seen.nodes[4].member = false;
-    east.seen.epoch = 6;
-    EXPECT_TRUE(Autoscale({.most = 9, .least = 3}).next(east.seen, 0).empty()) << "it may have joined since";
-    east.seen.epoch = 7;
-    east.seen.moves = true;
-    Autoscale scale({.most = 9, .least = 3});
-    EXPECT_TRUE(scale.next(east.seen, 0).empty());
-    east.seen.moves = false;
-    std::vector<Step> steps = scale.next(east.seen, 15);
-    ASSERT_EQ(steps.size(), 1u);
-    EXPECT_EQ(steps[0].kind, Kind::remove);
-    EXPECT_EQ(steps[0].nodes.front(), "east-5");
-    EXPECT_TRUE(scale.next(east.seen, 30).empty()) << "its command runs, or has failed";
-    EXPECT_EQ(scale.next(east.seen, 15 + 1800).size(), 1u) << "it is still there";
-    // Neither a machine that an operator named nor a node that is waiting to join is released.
-    east.seen.nodes[4].name = "spare";
-    east.add("east-6", false);
-    EXPECT_TRUE(Autoscale({.most = 9, .least = 3}).next(east.seen, 0).empty());
-}
-
 TEST(Autoscale, CancelsTheRemovalOfANodeThatIsNeededAgain) {
     East east(4);
     Autoscale scale({.most = 9, .least = 3});
@@ -220,27 +197,21 @@ TEST(Autoscale, ReportsARebalancingThatCannotFinish) {
     east.seen.is_paused = true;
     EXPECT_NE(scale.troubles(east.seen, 0).at("east").find("ashlar cluster resume"), std::string::npos);
     east.seen.is_paused = false;
+    east.seen.nodes[3].cannot_receive = true;
+    EXPECT_NE(scale.troubles(east.seen, 0).at("east").find("east-4 cannot receive its data"), std::string::npos);
     east.seen.nodes[2].state = "down";
     east.seen.advice[0].down = {"east-3"};
     EXPECT_NE(scale.troubles(east.seen, 0).at("east").find("down: east-3"), std::string::npos);
 }
 
-TEST(Autoscale, RetriesAndReportsAFailedReleaseEvenIfTheNodeHasStopped) {
-    East east(4);
-    east.seen.nodes[3].member = false;
-    east.seen.nodes[3].epoch = east.seen.epoch = 2;
-    east.set_advice("steady", 3, 3);
-    Autoscale scale({.most = 5, .adds = true, .returns = true});
-    ASSERT_EQ(scale.next(east.seen, 0).at(0).kind, Kind::remove);
-    scale.returned("east-4", false, 5);
-    east.seen.nodes.pop_back();
-    EXPECT_TRUE(scale.next(east.seen, 15).empty());
-    EXPECT_NE(scale.troubles(east.seen, 15).at("east").find("could not release"), std::string::npos);
-    const Step again = scale.next(east.seen, 1800).at(0);
-    EXPECT_TRUE(again.kind == Kind::remove && again.is_own && again.nodes.front() == "east-4");
-    scale.returned("east-4", true, 1805);
-    EXPECT_TRUE(scale.next(east.seen, 7200).empty());
-    EXPECT_TRUE(scale.troubles(east.seen, 7200).empty());
+TEST(Autoscale, AddsNoNodeWhoseDiskIsFull) {
+    East east(3);
+    east.add("east-4", false).disk = "full";
+    east.add("east-5", false);
+    east.set_advice("short", 3, 5);
+    Autoscale scale(growing);
+    EXPECT_EQ(sentences(scale.next(east.seen, 0)), "east needs 5 nodes and has 3: adding east-5\n");
+    EXPECT_NE(scale.troubles(east.seen, 0).at("east").find("the disk of east-4"), std::string::npos);
 }
 
 TEST(Autoscale, WaitsLongerForMachinesThatAreKnownToBeSlow) {
@@ -331,7 +302,7 @@ TEST(Autoscale, TheReplacementOfADeadNodeIsRequestedOnceAndThenAdded) {
     EXPECT_EQ(steps[0].sentence,
               "east-3 is down: replacing it with east-5. Release the machine of east-3 yourself, and never restart the "
               "node with its old data directory");
-    scale.gave_up("east-3");
+    scale.gave_up("east-3", 0);
     // The name east-3 is not reused. Its machine may still exist, in which case the add command would start no new
     // machine.
     east.seen.nodes[4].member = true;
@@ -384,7 +355,7 @@ TEST(Autoscale, ANodeThatDiesWhileLeavingIsForceRemoved) {
     ASSERT_EQ(steps.size(), 2u) << sentences(steps);
     EXPECT_EQ(steps[1].dead, "east-4");
     EXPECT_TRUE(steps[1].nodes.empty()) << "it needs no successor";
-    scale.gave_up("east-4");
+    scale.gave_up("east-4", 0);
     east.seen.advice[0].down.clear();
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
@@ -450,46 +421,6 @@ TEST(Autoscale, RequestsMachinesWhileANodeIsDownAndAddsThemWithItsReplacement) {
     ASSERT_EQ(steps.size(), 1u) << sentences(steps);
     EXPECT_EQ(steps[0].dead, "east-2");
     EXPECT_EQ(steps[0].nodes, (std::vector<std::string>{"east-5", "east-6"}));
-}
-
-TEST(Autoscale, ReleasesOnlyItsOwnMachinesThatHaveWaitedForHalfAnHourWithoutBeingNeeded) {
-    East east(3);
-    east.add("east-4", false);
-    east.add("spare", false);
-    Autoscale autoscale({.most = 9, .adds = true, .returns = true});
-    std::vector<std::string> released;
-    auto wait = [&, now = std::int64_t{0}](const char* state, std::int64_t seconds) mutable {
-        east.set_advice(state, 3, 3);
-        for (const std::int64_t end = now + seconds; now < end; now += 15)
-            for (const Step& step : autoscale.next(east.seen, now))
-                if (step.kind == Kind::remove) released.push_back(step.nodes.front());
-    };
-    wait("steady", 1500);
-    wait("blocked", 3600);
-    wait("steady", 1500);
-    EXPECT_TRUE(released.empty());
-    wait("steady", 600);
-    EXPECT_EQ(released, std::vector<std::string>{"east-4"});
-    // The machine may be about to stop, so its node must not be added even if the load returns.
-    east.set_advice("short", 3, 4);
-    for (const Step& step : autoscale.next(east.seen, 7200)) EXPECT_EQ(std::ranges::count(step.nodes, "east-4"), 0);
-}
-
-TEST(Autoscale, AMachineThatABackupReadsIsKeptEvenIfItPreventsGrowth) {
-    const auto is_released = [](std::int32_t wanted) {
-        East east(4);
-        east.seen.nodes[3].member = false;
-        east.seen.nodes[3].epoch = east.seen.epoch = 2;
-        east.seen.attended = {"east-4"};
-        east.set_advice(wanted > 3 ? "short" : "steady", 3, wanted);
-        Autoscale autoscale({.most = 5, .adds = true});
-        const bool out = std::ranges::count(autoscale.next(east.seen, 0), Kind::remove, &Step::kind) == 1;
-        EXPECT_EQ(autoscale.troubles(east.seen, 0).empty(), out);
-        return out;
-    };
-    EXPECT_FALSE(is_released(3));
-    EXPECT_FALSE(is_released(4));
-    EXPECT_FALSE(is_released(5));
 }
 
 }  // namespace

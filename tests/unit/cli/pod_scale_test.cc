@@ -101,6 +101,20 @@ TEST_F(PodScaling, APodBetweenTheMembersThatHasLeftIsNotCounted) {
     EXPECT_EQ(count_after(), 6);
 }
 
+TEST_F(PodScaling, ABackupDelaysARemovalButNotGrowth) {
+    begin(6, "ample", 3);
+    for (const int leaving : {5, 3}) {
+        facts.attended = leaving;
+        EXPECT_EQ(next().kind, Kind::none);
+        EXPECT_NE(next().problem, "");
+    }
+    facts.attended = 2;
+    EXPECT_EQ(next().kind, Kind::decommission);
+    begin(6, "short", 8);
+    facts.attended = 5;
+    EXPECT_EQ(count_after(), 8);
+}
+
 TEST_F(PodScaling, APodThatABackupReadsIsKeptEvenIfTheClusterMustGrow) {
     begin_to_shrink();
     finish_moving();
