@@ -25,10 +25,11 @@ AGREE_SECONDS_MAX = 60
 LATENCIES = ("p50_us", "p99_us", "p99_9_us")
 
 
-def command(store: Ashlar, *words: str) -> Figures:
+def command(store: Ashlar, *words: str, may_fail: bool = False) -> Figures:
+    """Returns the command's report. With `may_fail`, exit code 1 is accepted, because the report then says what was found."""
     ran = subprocess.run([harness().ASHLAR, "--json", "--timeout", "30s", "--admin", store.cluster.daemons[0].admin_endpoint, *words],
                          capture_output=True, text=True, check=False, env=harness().clean_environment())
-    if ran.returncode != 0:
+    if ran.returncode not in ((0, 1) if may_fail else (0,)) or not ran.stdout:
         raise InvalidRun(f"ashlar {' '.join(words)} failed: {ran.stderr.strip() or ran.stdout.strip()}")
     report: Figures = json.loads(ran.stdout)
     return report
@@ -67,11 +68,15 @@ def join(store: Ashlar, newcomer: Any) -> Figures:
 
 
 def replicas_agree(store: Ashlar) -> bool:
-    """The last writes of the clients may still be on their way to their third replica, so the comparison is repeated for a while."""
+    """A write succeeds on two replicas, and may reach the third only through a hint or anti-entropy, so the comparison is repeated for a while."""
     deadline = time.monotonic() + AGREE_SECONDS_MAX
     while time.monotonic() < deadline:
-        with contextlib.suppress(InvalidRun):  # `ashlar verify` fails if the replicas differ.
-            return bool(command(store, "verify")["equal"])
+        report = command(store, "verify", may_fail=True)
+        if "equal" not in report:
+            raise InvalidRun(f"ashlar verify failed: {report}")
+        if report["equal"]:
+            return True
+        progress(f"the replicas differ in {report['keys_differing']:,} keys")
         time.sleep(1)
     return False
 
