@@ -24,8 +24,8 @@ summary('portable', is_portable, bool_yn: true)
 
 if is_portable
   foreach name, archive : archives
-    # The linker would export the symbols that a system library uses too, as libsystemd does those of LZ4. It agrees to hide them only if it
-    # has to resolve that library's symbols, and so finds the system's own copy.
+    # A system library must not call our static copy of a library that it uses too, as libsystemd uses LZ4. --exclude-libs hides the copy's
+    # symbols, and --no-allow-shlib-undefined makes the linker resolve the system library's calls against its own dependencies.
     differing += {name: declare_dependency(dependencies: [differing[name].partial_dependency(compile_args: true, includes: true), archive],
       link_args: ['-Wl,--exclude-libs,lib@0@.a'.format(name), '-Wl,--no-allow-shlib-undefined'])}
   endforeach

@@ -95,7 +95,7 @@ class Image(unittest.TestCase):
                    "storage_engine: {lsm: {block_cache_bytes: 5 MiB}}\n")
         node.start().wait_ready()
         shown = self.ok(node, "ashlar", "config", "show")
-        for setting, value in (("scan_bytes", "2 MiB"), ("block_cache_bytes", "5 ?MiB"), ("memtable_bytes", r"\d ?MiB +default, lowered")):
+        for setting, value in (("scan_bytes", "2 MiB"), ("block_cache_bytes", "5 ?MiB"), ("memtable_bytes", "6 ?MiB +default, lowered")):
             self.assertRegex(shown, r"%s +%s " % (setting, value))
         self.ok(node, *self.image["Healthcheck"]["Test"][1:])
         self.assertEqual(node.stop(), (0, ""))

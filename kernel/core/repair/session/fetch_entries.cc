@@ -141,7 +141,8 @@ Result<void> FetchEntries::note_page(const port::Turn& turn, const FetchedPage& 
     const Instant now = turn.now.steady;
     const std::size_t entries = page.writes().size();
     tools_.transfers.answered(now, peer_, entries, peer_pressure_milli_);
-    // A page that is applied like writes costs the node as much as ever, however small it was on the wire.
+    // A page that goes through the commit log is paced by its uncompressed size, because that determines the work of
+    // storing it. Loading a page into an SSTable is cheap, so only its size on the wire counts.
     const std::size_t counted = load_ != nullptr ? page.bytes_on_wire() : page.bytes();
     next_page_at_ = now + tools_.transfers.pause_after_page(now, peer_, entries, page.bytes(), counted);
     return {};
