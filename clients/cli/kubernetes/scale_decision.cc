@@ -212,7 +212,8 @@ ScaleStep ScaleDecision::shrink(const ScaleFacts& facts, const thrift::CapacityA
         return trouble(hold("not scaling down, because the last pod is " + out.nodes.back().name + ", and its zone " +
                             out.nodes.back().rack + " already has fewer nodes than another"));
     out.nodes.erase(out.nodes.begin(), out.nodes.begin() + stay);
-    // Once its node had left, the pod would have to be kept for that program, and would stand in the way of growth.
+    // A pod that a backup is reading cannot be deleted after its node has left, and the cluster cannot grow until the
+    // pod is gone. It is better to keep that node as a member.
     if (facts.attended && *facts.attended >= release_.ordinal(out.nodes.front().name))
         return trouble(hold("not scaling down while a backup or another program is connected to the admin port of " +
                             release_.pod(*facts.attended) + ", or that port does not respond"));

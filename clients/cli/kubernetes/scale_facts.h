@@ -25,7 +25,8 @@ struct ScaleFacts {
     std::map<int, Pod> members = {};
     /// The pods beyond the StatefulSet's number that are not terminating. They are read only if a member's is missing.
     std::vector<int> surplus = {};
-    /// The highest pod that the cluster could do without, but that a backup or another program may be using.
+    /// The highest member's pod whose admin port is in use, for example by a backup, or does not respond.
+    /// Only the last pods are asked, and only as many as the advice would remove.
     std::optional<int> attended = {};
 };
 
