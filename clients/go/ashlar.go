@@ -111,7 +111,7 @@ func Open(nodes string, options ...Options) (*Store, error) {
 // addressesOf returns the distinct addresses in a comma-separated list as host:port, with usual as the default port.
 func addressesOf(nodes, usual string) (addresses []string) {
 	named := map[string]bool{}
-	for _, one := range strings.Split(nodes, ",") {
+	for one := range strings.SplitSeq(nodes, ",") {
 		if one = strings.TrimSpace(one); one == "" {
 			continue
 		}

@@ -2,11 +2,12 @@ package ashlar
 
 import (
 	"context"
-	"crypto/rand"
+	cryptorand "crypto/rand"
 	"encoding/binary"
 	"errors"
-	"math"
+	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -195,7 +196,7 @@ func newCaller(addresses []string, options Options) *caller {
 	c.closing, c.close = context.WithCancel(context.Background())
 	c.budget.Store(budgetMax)
 	c.contention.queues, c.contention.windows = map[subject]*updateQueue{}, map[subject]lastUpdate{}
-	c.locks.all, c.locks.prefix = map[subject]*lockQueue{}, uint64(random(math.MaxInt64))
+	c.locks.all, c.locks.prefix = map[subject]*lockQueue{}, uint64(rand.Int64())
 	for _, address := range addresses {
 		one := c.node(address)
 		one.named = net.ParseIP(one.host) == nil
@@ -265,7 +266,7 @@ func newID() ([]byte, error) {
 	id := make([]byte, 16)
 	binary.BigEndian.PutUint64(id, uint64(time.Now().UnixMilli())<<16)
 	copy(id[6:], "ms")
-	_, err := rand.Read(id[8:])
+	_, err := cryptorand.Read(id[8:])
 	return id, err
 }
 
@@ -438,14 +439,14 @@ func (c *caller) choose(q *request, asked []*node, knownFirst, urgent bool) *nod
 	nodes := ring.candidates(q)
 	if knownFirst {
 		for _, one := range nodes {
-			if one.known.Load() && !contains(asked, one) && !avoids(one) {
+			if one.known.Load() && !slices.Contains(asked, one) && !avoids(one) {
 				return one
 			}
 		}
 	}
 	var last *node
 	fit := func(n *node) bool {
-		if contains(asked, n) || q.local && !contains(nodes, n) {
+		if slices.Contains(asked, n) || q.local && !slices.Contains(nodes, n) {
 			return false
 		}
 		if n != last && !avoids(n) {
@@ -461,11 +462,11 @@ func (c *caller) choose(q *request, asked []*node, knownFirst, urgent bool) *nod
 			return owner
 		}
 	} else if len(ring.claims) > 0 { // Any node will do, but those in the client's data centre come first.
-		if owner := ring.walk(int(random(int64(len(ring.claims)))), false, fit); owner != nil {
+		if owner := ring.walk(rand.N(len(ring.claims)), false, fit); owner != nil {
 			return owner
 		}
 	}
-	from := int(random(int64(len(nodes))))
+	from := rand.N(len(nodes))
 	for at := range nodes {
 		if n := nodes[(from+at)%len(nodes)]; fit(n) {
 			return n
@@ -484,15 +485,6 @@ func isDone(signal <-chan struct{}) bool {
 	default:
 		return false
 	}
-}
-
-func contains(nodes []*node, wanted *node) bool {
-	for _, one := range nodes {
-		if one == wanted {
-			return true
-		}
-	}
-	return false
 }
 
 func (c *caller) othersAreWell() bool {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"sync"
 	"time"
 )
@@ -102,7 +103,7 @@ func (o *contender) queueUp(l *limit) error {
 	if o.window = last.window; o.began.Before(last.ended) {
 		last.ended = o.began
 	}
-	if err := o.caller.pause(l, shorter(time.Duration(random(int64(o.window)))-time.Since(last.ended), l.left()/4)); err != nil {
+	if err := o.caller.pause(l, min(rand.N(o.window)-time.Since(last.ended), l.left()/4)); err != nil {
 		return o.overtaken(err)
 	}
 	return nil
@@ -121,7 +122,7 @@ func (o *contender) awaitTurn(l *limit, most time.Duration) error {
 	if l.left() <= updateTryMin {
 		return context.DeadlineExceeded
 	}
-	timer := time.NewTimer(shorter(most, l.left()-updateTryMin))
+	timer := time.NewTimer(min(most, l.left()-updateTryMin))
 	defer timer.Stop()
 	select {
 	case <-o.turn:
@@ -136,10 +137,10 @@ func (o *contender) awaitTurn(l *limit, most time.Duration) error {
 
 // backOff pauses after a conflict, or fails if no time is left for another try.
 func (o *contender) backOff(l *limit) error {
-	if o.conflicts, o.window = o.conflicts+1, shorter(2*o.window, windowMax); o.window < windowMin {
+	if o.conflicts, o.window = o.conflicts+1, min(2*o.window, windowMax); o.window < windowMin {
 		o.window = windowMin
 	}
-	wait := time.Duration(float64(random(int64(o.window))) / math.Min(1+float64(time.Since(o.began))/float64(ageing), shrinkMax))
+	wait := time.Duration(float64(rand.N(o.window)) / math.Min(1+float64(time.Since(o.began))/float64(ageing), shrinkMax))
 	if wait+updateTryMin > l.left() {
 		return o.overtaken(context.DeadlineExceeded)
 	} else if err := o.caller.pause(l, wait); err != nil {

@@ -3,6 +3,8 @@ package ashlar
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 )
@@ -155,10 +157,8 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 // passesOver reports whether to pass over a node that may not know the table yet. Each node is passed over only once, so that a dropped
 // table still ends the wait promptly.
 func (d *dedicated) passesOver(n *node) bool {
-	for _, one := range d.behind {
-		if one == n {
-			return false
-		}
+	if slices.Contains(d.behind, n) {
+		return false
 	}
 	d.behind = append(d.behind, n)
 	return true
@@ -243,10 +243,8 @@ func (d *dedicated) connect(l *limit, n *node) (*connection, *lost) {
 	if at == n && (time.Since(made.used) < idleMin || quiet(made.plain)) {
 		return made, nil
 	}
-	patience := l.share
-	if patience < openingMin { // Unlike in the pool, a connection that opens too late is discarded, so allow enough time.
-		patience = openingMin
-	}
+	// Unlike in the pool, a connection that opens too late is discarded, so allow enough time.
+	patience := max(l.share, openingMin)
 	coming := make(chan opening)
 	go func() {
 		made, why := n.connect(l.after(patience))
@@ -271,11 +269,8 @@ func (d *dedicated) connect(l *limit, n *node) (*connection, *lost) {
 
 // backOff pauses for a random time that grows with each consecutive failure. If until is not zero, the pause ends by then.
 func (d *dedicated) backOff(ctx context.Context, until time.Time) error {
-	wait := time.Duration(random(int64(d.longest)))
-	if d.after > wait {
-		wait = d.after
-	}
-	d.longest, d.after = shorter(2*d.longest, backOffMax), 0
+	wait := max(d.after, rand.N(d.longest))
+	d.longest, d.after = min(2*d.longest, backOffMax), 0
 	if err := d.caller.pause(&limit{ctx: ctx}, time.Until(earlier(time.Now().Add(wait), until))); err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"math"
+	"math/rand/v2"
 	"time"
 )
 
@@ -76,8 +76,8 @@ type Follower[T any] struct {
 //	}
 //	return follower.Err()
 func (t *Table[T]) Changes(feed Feed) *Follower[T] {
-	f := &Follower[T]{iterator: iterator{line: newDedicated(t.caller)}, table: t, feed: feed,
-		route: string(binary.LittleEndian.AppendUint64(nil, uint64(random(math.MaxInt64))))}
+	f := &Follower[T]{line: newDedicated(t.caller), table: t, feed: feed,
+		route: string(binary.LittleEndian.AppendUint64(nil, uint64(rand.Int64())))}
 	f.feed.Since = append([]byte(nil), feed.Since...)
 	if feed.Since != nil && len(feed.Since) == 0 { // An empty position probably comes from a truncated file.
 		f.err = rejected("the position is empty: Since must be the Position of an event, or nil to begin with a snapshot")

@@ -31,7 +31,7 @@ func (h *heartbeat) noteHandshake(took time.Duration) {
 
 func (h *heartbeat) patience() time.Duration {
 	if known := time.Duration(h.handshake.Load()); known > 0 {
-		return beatSlack + shorter(2*known, openingMin)
+		return beatSlack + min(2*known, openingMin)
 	}
 	return beatSlack + openingMin
 }

@@ -148,16 +148,9 @@ func (detached) Deadline() (time.Time, bool) { return time.Time{}, false }
 func (detached) Done() <-chan struct{}       { return nil }
 func (detached) Err() error                  { return nil }
 
-func shorter(a, b time.Duration) time.Duration {
-	if a < b {
-		return a
-	}
-	return b
-}
-
 // within runs work for at most the store's timeout, so that a distant deadline does not keep it waiting for a node that hangs.
 func (k *Lock) within(ctx context.Context, most time.Duration, work func(*limit) error) error {
-	ctx, done := context.WithTimeout(ctx, shorter(most, k.table.caller.options.Timeout))
+	ctx, done := context.WithTimeout(ctx, min(most, k.table.caller.options.Timeout))
 	defer done()
 	l, err := k.table.caller.limit(ctx)
 	if err != nil {
@@ -233,7 +226,7 @@ func (k *Lock) keep() {
 	for failed := false; ; {
 		due := time.Until(k.until) - 2*k.ttl/3
 		if failed {
-			due = shorter(shorter(k.ttl/20, lockPauseMax), time.Until(k.until))
+			due = min(k.ttl/20, lockPauseMax, time.Until(k.until))
 		}
 		timer := time.NewTimer(due)
 		select {

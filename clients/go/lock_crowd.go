@@ -1,6 +1,9 @@
 package ashlar
 
-import "time"
+import (
+	"math/rand/v2"
+	"time"
+)
 
 const (
 	storeBytes = 17 // the number of leading bytes of a lock's value that identify the holder's client
@@ -48,5 +51,5 @@ func (c *crowd) pauseAfter(holder string, hasRead bool) time.Duration {
 	if c.hasPaused = true; c.losses < len(crowdPauses) {
 		longest = crowdPauses[c.losses-1]
 	}
-	return longest - time.Duration(random(int64(longest/3)))
+	return longest - rand.N(longest/3)
 }

@@ -3,6 +3,7 @@ package ashlar
 import (
 	"container/list"
 	"context"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -77,7 +78,7 @@ func (w *lockWaiter) awaitChange(ctx context.Context, expiry time.Time, holder s
 	q := w.queue
 	if w.caller.memory == nil { // The in-memory store never pauses, because its requests cost nothing.
 		if pause := w.pauseAfter(holder, hasRead); pause > 0 {
-			_ = w.caller.pause(&limit{ctx: ctx}, shorter(pause, time.Until(earlier(expiry, w.end))))
+			_ = w.caller.pause(&limit{ctx: ctx}, min(pause, time.Until(earlier(expiry, w.end))))
 			return q.waiter.interruption(ctx)
 		}
 	}
@@ -105,8 +106,8 @@ func (w *lockWaiter) awaitChange(ctx context.Context, expiry time.Time, holder s
 
 // backOff pauses after an attempt that has failed, for a random time that grows.
 func (w *lockWaiter) backOff(ctx context.Context) error {
-	_ = w.caller.pause(&limit{ctx: ctx}, shorter(time.Duration(random(int64(w.longest))), time.Until(w.end)))
-	w.longest = shorter(2*w.longest, backOffMax)
+	_ = w.caller.pause(&limit{ctx: ctx}, min(rand.N(w.longest), time.Until(w.end)))
+	w.longest = min(2*w.longest, backOffMax)
 	return w.queue.waiter.interruption(ctx)
 }
 

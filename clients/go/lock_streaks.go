@@ -41,10 +41,7 @@ func (s *streaks) resume(lock subject) (since time.Time, pause time.Duration) {
 }
 
 func (s *streaks) recordRelease(lock subject, since, began time.Time) {
-	pause := shorter(streakRoundTrips*time.Since(began), streakPauseMax)
-	if pause < streakPauseMin {
-		pause = streakPauseMin
-	}
+	pause := max(min(streakRoundTrips*time.Since(began), streakPauseMax), streakPauseMin)
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if s.released == nil || len(s.released) >= streaksMax {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"sort"
 	"time"
 )
@@ -135,10 +137,10 @@ func (t *Table[T]) part(begin func() (*limit, error), call string, id []byte, it
 				}
 			}
 		} else {
-			if some := time.Duration(random(int64(pause))); some > wait {
+			if some := rand.N(pause); some > wait {
 				wait = some
 			}
-			pause = shorter(2*pause, pauseMax)
+			pause = min(2*pause, pauseMax)
 		}
 		// Other nodes would apply the same limits, so an overloaded node is left only after the time for one attempt without progress.
 		if movesOn || time.Since(progressAt) > l.share {
@@ -280,9 +282,7 @@ func (t *Table[T]) putAll(ctx context.Context, items []item, expiry span) (map[s
 	if err != nil {
 		return nil, err
 	}
-	for key, why := range unread {
-		failed[key] = why
-	}
+	maps.Copy(failed, unread)
 	return failed, nil
 }
 

@@ -262,7 +262,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 		context, _ := wanted[putRequestContext].([]byte)
 		var end int64
 		if end, err = t.end(wanted[putRequestTtlS], wanted[putRequestTtlMs], wanted[putRequestExpiresUs]); err == nil {
-			out.context, err = m.write(t, cell, context, memoryVersion{version: version{value: value, expires: end}})
+			out.context, err = m.write(t, cell, context, memoryVersion{value: value, expires: end})
 		}
 	case "put_if":
 		expected, _ := wanted[putIfRequestExpected].([]byte)
@@ -271,7 +271,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 			return out, err
 		}
 		if out.context, out.yes = cell.context(), t.isUnchanged(cell, expected); out.yes {
-			out.context, err = m.write(t, cell, out.context, memoryVersion{version: version{value: value, expires: end}})
+			out.context, err = m.write(t, cell, out.context, memoryVersion{value: value, expires: end})
 			out.written = m.written
 		}
 	case "increment":
@@ -353,7 +353,7 @@ func (m *memory) operate(cell *memoryCell, data []byte) (out found, err error) {
 	}
 	cell.last++
 	if cell.versions = nil; len(after) > 0 {
-		cell.versions = []*memoryVersion{{version: version{written: m.now()}, number: cell.last, leaves: after}}
+		cell.versions = []*memoryVersion{{written: m.now(), number: cell.last, leaves: after}}
 	}
 	if !after.has(cell.last) { // An operation that only removes elements or fields creates a tombstone.
 		cell.versions = append(cell.versions, &memoryVersion{number: cell.last, removed: true})

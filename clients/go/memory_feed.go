@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
-	"math"
 	"math/bits"
+	"math/rand/v2"
 	"sort"
 	"time"
 )
@@ -24,7 +24,7 @@ type memoryFeed struct {
 }
 
 func newMemoryFeed() memoryFeed {
-	return memoryFeed{id: random(math.MaxInt64), keys: map[string]int64{}, groups: map[string]int64{}, sleepers: map[chan struct{}]bool{}}
+	return memoryFeed{id: rand.Int64(), keys: map[string]int64{}, groups: map[string]int64{}, sleepers: map[chan struct{}]bool{}}
 }
 
 // memoryPosition is a position in the feed. Read is the number of the last write that was delivered. During a snapshot, Snapshot is the

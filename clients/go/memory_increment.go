@@ -34,7 +34,7 @@ func (m *memory) increment(t *memoryTable, cell *memoryCell, wanted map[int]any)
 		value = sum
 	}
 	if out.outcome == incrementApplied || gainsExpiry {
-		_, err = m.write(t, cell, nil, memoryVersion{version: version{value: strconv.AppendInt(nil, value, 10), expires: end}})
+		_, err = m.write(t, cell, nil, memoryVersion{value: strconv.AppendInt(nil, value, 10), expires: end})
 	}
 	now := time.Now().UnixMicro()
 	for _, held := range cell.alive() {

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
+	"maps"
 	"math"
 	"sort"
 	"strconv"
@@ -79,9 +80,7 @@ func (l leaves) kind() string {
 
 func (l leaves) changed(steps []step, number uint64) (leaves, error) {
 	out := leaves{}
-	for name, one := range l {
-		out[name] = one
-	}
+	maps.Copy(out, l)
 	for _, s := range steps {
 		kind := kindsOfVerbs[s.verb]
 		if len(s.path) > 0 {
@@ -90,15 +89,15 @@ func (l leaves) changed(steps []step, number uint64) (leaves, error) {
 		if there := out.kind(); there != "" && there != kind {
 			return nil, rejected("the key holds a %s, not a %s", there, kind)
 		}
-		path := ""
+		var path strings.Builder
 		for _, name := range s.path {
-			path += strconv.Quote(name)
+			path.WriteString(strconv.Quote(name))
 		}
 		one := leaf{path: s.path, kind: kindsOfVerbs[s.verb], number: number}
 		if one.kind == "set" {
 			one.element = string(s.argument)
 		}
-		name := path + " " + one.kind + " " + one.element
+		name := path.String() + " " + one.kind + " " + one.element
 		switch s.verb {
 		case increment:
 			by, _ := binary.Varint(s.argument)
@@ -112,7 +111,7 @@ func (l leaves) changed(steps []step, number uint64) (leaves, error) {
 			delete(out, name)
 		case clearField:
 			for other := range out {
-				if strings.HasPrefix(other, path) {
+				if strings.HasPrefix(other, path.String()) {
 					delete(out, other)
 				}
 			}

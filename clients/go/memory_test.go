@@ -34,7 +34,7 @@ func TestInMemoryStoresShareCopiesOfValuesOnlyIfTheirAddressesMatch(t *testing.T
 		t.Fatal(cup, err)
 	}
 	var all sync.WaitGroup
-	for at := 0; at < 100; at++ {
+	for at := range 100 {
 		all.Add(1)
 		go func(key string) {
 			defer all.Done()

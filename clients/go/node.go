@@ -147,7 +147,7 @@ func (n *node) turn(l *limit, stay bool) *lost {
 		return nil
 	}
 	for {
-		left := shorter(l.left(), slice)
+		left := min(l.left(), slice)
 		timer := time.NewTimer(left)
 		over := left <= 0
 		select {
@@ -421,8 +421,7 @@ func reason(err error) string {
 	if errors.As(err, &timeout) && timeout.Timeout() {
 		return noAnswer
 	}
-	var operation *net.OpError
-	if errors.As(err, &operation) {
+	if operation, ok := errors.AsType[*net.OpError](err); ok {
 		return operation.Op + ": " + operation.Err.Error()
 	}
 	return err.Error()

@@ -49,11 +49,9 @@ func (r *removal) each(count int, remove func(at int) (bool, error), onError fun
 	}
 	var workers sync.WaitGroup
 	for started, left := 0, count-next; started < removedConcurrent && started < left; started++ {
-		workers.Add(1)
-		go func() {
-			defer workers.Done()
+		workers.Go(func() {
 			work(count)
-		}()
+		})
 	}
 	workers.Wait()
 }

@@ -2,6 +2,7 @@ package ashlar
 
 import (
 	"context"
+	"math/rand/v2"
 	"time"
 )
 
@@ -229,10 +230,10 @@ func (s *sending) plan(n *node, bad *setback) {
 		everybody = s.leave(n)
 	}
 	if bad.code.later() || everybody {
-		if some := time.Duration(random(int64(s.backoff))); some > bad.wait {
+		if some := rand.N(s.backoff); some > bad.wait {
 			bad.wait = some
 		}
-		s.backoff = shorter(2*s.backoff, pauseMax)
+		s.backoff = min(2*s.backoff, pauseMax)
 	}
 }
 

@@ -1,7 +1,3 @@
-//go:build go1.25
-
-//go:debug asynctimerchan=0
-
 package ashlar
 
 import (
@@ -13,7 +9,7 @@ import (
 
 // The test runs twice, so that the second run uses the tables of the first. That also happens when an application's tests share an address.
 func TestInMemoryLocksAndWatchesUseTheFakeClockOfSynctest(t *testing.T) {
-	for run := 0; run < 2; run++ {
+	for range 2 {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, store := context.Background(), storeOfTest(t, "memory://fake-clock", Options{})
 			_, err := store.CreateTable(ctx, "jobs", NewTable{Resolver: serial})

@@ -64,7 +64,7 @@ func xxh3(key string) uint64 {
 	switch {
 	case size > 128:
 		h := uint64(size) * prime1
-		for i := 0; i < 8; i++ {
+		for i := range 8 {
 			h += mix(key, 16*i, 16*i)
 		}
 		h = finish(h)

@@ -60,9 +60,9 @@ func expiryOf(key found) (due time.Time) {
 		expires := time.UnixMicro(one.expires)
 		left := time.Until(expires)
 		if left <= 0 {
-			left = firstPause + shorter(time.Since(expires), backOffMax-firstPause)
+			left = firstPause + min(time.Since(expires), backOffMax-firstPause)
 		} else if one.expires > one.written {
-			left = shorter(left, expires.Sub(time.UnixMicro(one.written)))
+			left = min(left, expires.Sub(time.UnixMicro(one.written)))
 		}
 		due = earlier(due, time.Now().Add(left))
 	}

@@ -56,7 +56,7 @@ type watch struct {
 func newWatch(t *Table[[]byte], key string, group bool) watch {
 	line := newDedicated(t.caller)
 	t = t.OwnersOnly(true) // A degraded read could report a removal or an older value.
-	return watch{iterator: iterator{line: line}, waiter: &waiter{dedicated: line, table: t.name, key: key, group: group}, table: t,
+	return watch{line: line, waiter: &waiter{dedicated: line, table: t.name, key: key, group: group}, table: t,
 		known: map[string]string{}}
 }
 

@@ -199,7 +199,7 @@ class Terminal:
             os.makedirs(directory + "/node_modules")
             os.symlink(os.path.join(ROOT, "clients", "node"), directory + "/node_modules/ashlar")
             module = re.match(r"module (\S+)", page("clients/go/go.mod"))[1]
-            self.workspace.file("samples/go.mod", "module sample\ngo 1.19\nrequire %s v0.0.0\nreplace %s => %s/clients/go\n" % (module, module, ROOT))
+            self.workspace.file("samples/go.mod", "module sample\ngo 1.27\nrequire %s v0.0.0\nreplace %s => %s/clients/go\n" % (module, module, ROOT))
         self.workspace.file("samples/" + name, program.replace(*PATIENT[language]))
         done = subprocess.run([*command, name], cwd=directory, env={"HOME": directory, **self.environment, "PWD": directory, "GOPROXY": "off"},
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=2 * PATIENCE_S, check=False)

@@ -396,8 +396,7 @@ func replyTo(out any, err error) answer {
 	if errors.Is(err, ashlar.ErrNotAuthorized) {
 		result["not_authorized"] = true
 	}
-	var known *ashlar.Error
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[*ashlar.Error](err); ok {
 		result["code"] = known.Code
 		result["reason"] = known.Reason()
 		if errors.Is(err, ashlar.ErrOutOfBounds) && errors.Is(err, ashlar.ErrRejected) {
