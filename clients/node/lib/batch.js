@@ -64,7 +64,7 @@ function summary(failed, all) {
 }
 
 /** @typedef {{ answers: Fields[], failed: Failed[], begun: boolean }} Outcome `answers` is in the order of the items */
-/** @typedef {typeof GET & { id?: Buffer, overwrites?: boolean, preliminary?: boolean }} How a batch call, multi_get or multi_put, with its Thrift field IDs */
+/** @typedef {(typeof GET | typeof PUT) & { id?: Buffer, overwrites?: boolean, preliminary?: boolean }} How a batch call, multi_get or multi_put, with its Thrift field IDs */
 const GET = {
   call: 'multi_get',
   write: false,
@@ -296,4 +296,9 @@ class Batches {
   }
 }
 
-module.exports = { Batches, FOUND, GET, PUT, failure, summary }
+exports.Batches = Batches
+exports.FOUND = FOUND
+exports.GET = GET
+exports.PUT = PUT
+exports.failure = failure
+exports.summary = summary

@@ -544,4 +544,5 @@ class Caller {
   }
 }
 
-module.exports = { PAUSE_MOST_MS, Caller }
+exports.PAUSE_MOST_MS = PAUSE_MOST_MS
+exports.Caller = Caller

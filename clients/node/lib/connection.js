@@ -77,7 +77,7 @@ class Connection {
     this.#socket.setNoDelay(true).setKeepAlive(true, 60_000)
     // unref() is repeated after connecting, because the socket gets a new handle if it falls back to a second address.
     this.#socket.unref().on('connect', () => this.#socket.unref())
-    this.#socket.on('data', piece => this.#receive(piece))
+    this.#socket.on('data', (/** @type {Buffer} */ piece) => this.#receive(piece))
     this.#socket.on('error', why => this.close(why.message || String(/** @type {any} */ (why).code)))
     this.#socket.on('end', () => this.close('the node closed the connection'))
     this.#socket.on('close', () => this.close('the connection was closed'))
@@ -214,4 +214,7 @@ class Connection {
   }
 }
 
-module.exports = { Lost, split, whole, Connection }
+exports.Lost = Lost
+exports.split = split
+exports.whole = whole
+exports.Connection = Connection

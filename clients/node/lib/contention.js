@@ -103,4 +103,5 @@ class Contender {
   }
 }
 
-module.exports = { Contender, Contention }
+exports.Contender = Contender
+exports.Contention = Contention

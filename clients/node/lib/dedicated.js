@@ -167,4 +167,5 @@ class Dedicated {
   }
 }
 
-module.exports = { WAIT_MS, Dedicated }
+exports.WAIT_MS = WAIT_MS
+exports.Dedicated = Dedicated

@@ -206,4 +206,10 @@ function removed(entry, context) {
   })
 }
 
-module.exports = { inside, Entry, entryOf, resolvedValue, encoded, written, removed }
+exports.inside = inside
+exports.Entry = Entry
+exports.entryOf = entryOf
+exports.resolvedValue = resolvedValue
+exports.encoded = encoded
+exports.written = written
+exports.removed = removed

@@ -173,7 +173,21 @@ const doomsWrite = why => !(why instanceof AshlarError) || isInvalid(why)
 /** @param {{ code: number }} failure */
 const isInvalid = ({ code }) => code === CODES.INVALID_REQUEST || code === CODES.NOT_FOUND
 
-module.exports = {
-  doomsWrite, isInvalid, isCrowded, isWriteRefused, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, OutOfBounds, Overflow, NotANumber, LockLost,
-  Unavailable, OutcomeUnknown, SiblingsError, reasonOfOlderNode, rejectionOf
-}
+exports.doomsWrite = doomsWrite
+exports.isInvalid = isInvalid
+exports.isCrowded = isCrowded
+exports.isWriteRefused = isWriteRefused
+exports.CODES = CODES
+exports.AshlarError = AshlarError
+exports.Rejected = Rejected
+exports.NotAuthorized = NotAuthorized
+exports.KeyTaken = KeyTaken
+exports.OutOfBounds = OutOfBounds
+exports.Overflow = Overflow
+exports.NotANumber = NotANumber
+exports.LockLost = LockLost
+exports.Unavailable = Unavailable
+exports.OutcomeUnknown = OutcomeUnknown
+exports.SiblingsError = SiblingsError
+exports.reasonOfOlderNode = reasonOfOlderNode
+exports.rejectionOf = rejectionOf

@@ -71,4 +71,4 @@ class Heartbeat {
   }
 }
 
-module.exports = { Heartbeat }
+exports.Heartbeat = Heartbeat

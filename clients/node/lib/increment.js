@@ -90,4 +90,4 @@ class Increment {
   }
 }
 
-module.exports = { Increment }
+exports.Increment = Increment

@@ -10,14 +10,14 @@ const FILES = [['authority.crt', 'client.crt', 'client.key'], ['ca.crt', 'tls.cr
 /** @typedef {import('node:tls').ConnectionOptions} ConnectionOptions */
 
 /**
- * Creates a TLS context. The trusted CA may be an intermediate CA, if this version of Node.js supports that.
+ * Creates a TLS context. The trusted CA may be an intermediate CA.
  * @param {string | Buffer} ca
  * @param {string | Buffer} cert
  * @param {string | Buffer} key
  * @returns {ConnectionOptions}
  */
 function contextOf(ca, cert, key) {
-  return { secureContext: tls.createSecureContext(/** @type {any} */ ({ ca, cert, key, minVersion: 'TLSv1.2', allowPartialTrustChain: true })) }
+  return { secureContext: tls.createSecureContext({ ca, cert, key, minVersion: 'TLSv1.2', allowPartialTrustChain: true }) }
 }
 
 /**

@@ -92,4 +92,4 @@ class Learner {
   }
 }
 
-module.exports = { Learner }
+exports.Learner = Learner

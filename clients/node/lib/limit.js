@@ -149,4 +149,8 @@ class Limit {
   }
 }
 
-module.exports = { GRACE_MS, Over, Limit, afterIdle, nextTurn }
+exports.GRACE_MS = GRACE_MS
+exports.Over = Over
+exports.Limit = Limit
+exports.afterIdle = afterIdle
+exports.nextTurn = nextTurn

@@ -117,4 +117,4 @@ class Cursor {
   }
 }
 
-module.exports = { Cursor }
+exports.Cursor = Cursor

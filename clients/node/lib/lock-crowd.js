@@ -44,4 +44,4 @@ class Crowd {
   }
 }
 
-module.exports = { Crowd }
+exports.Crowd = Crowd

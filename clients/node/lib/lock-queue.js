@@ -156,4 +156,5 @@ class LockWaiter {
   }
 }
 
-module.exports = { LockQueue, LockWaiter }
+exports.LockQueue = LockQueue
+exports.LockWaiter = LockWaiter

@@ -30,4 +30,4 @@ class Streaks {
   }
 }
 
-module.exports = { Streaks }
+exports.Streaks = Streaks

@@ -257,4 +257,4 @@ class Lock {
 // Supports `await using lock = await table.lock(...)` in the versions of Node.js that have it.
 if (Symbol.asyncDispose) Object.defineProperty(Lock.prototype, Symbol.asyncDispose, { value: Lock.prototype.release })
 
-module.exports = { Lock }
+exports.Lock = Lock

@@ -64,4 +64,6 @@ class Cell {
   }
 }
 
-module.exports = { Cell, now, sawNothing }
+exports.Cell = Cell
+exports.now = now
+exports.sawNothing = sawNothing

@@ -117,4 +117,4 @@ class MemoryFeed {
   }
 }
 
-module.exports = { MemoryFeed }
+exports.MemoryFeed = MemoryFeed

@@ -486,4 +486,5 @@ class MemoryCaller extends Caller {
   }
 }
 
-module.exports = { ADDRESS, MemoryCaller }
+exports.ADDRESS = ADDRESS
+exports.MemoryCaller = MemoryCaller

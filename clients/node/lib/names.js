@@ -57,4 +57,4 @@ class Names {
   }
 }
 
-module.exports = { Names }
+exports.Names = Names

@@ -224,4 +224,5 @@ class Node {
   }
 }
 
-module.exports = { LEAST_TRY_MS, Node }
+exports.LEAST_TRY_MS = LEAST_TRY_MS
+exports.Node = Node

@@ -254,4 +254,10 @@ class MergingMap extends Merging {
   }
 }
 
-module.exports = { encodeSteps, afterChange, onlyOpens, Counter, MergingSet, Register, MergingMap }
+exports.encodeSteps = encodeSteps
+exports.afterChange = afterChange
+exports.onlyOpens = onlyOpens
+exports.Counter = Counter
+exports.MergingSet = MergingSet
+exports.Register = Register
+exports.MergingMap = MergingMap

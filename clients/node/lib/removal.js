@@ -114,4 +114,4 @@ class Removal {
   }
 }
 
-module.exports = { Removal }
+exports.Removal = Removal

@@ -448,4 +448,5 @@ class Requests {
   }
 }
 
-module.exports = { PUT, Requests }
+exports.PUT = PUT
+exports.Requests = Requests

@@ -212,4 +212,4 @@ class Ring {
   }
 }
 
-module.exports = { Ring }
+exports.Ring = Ring

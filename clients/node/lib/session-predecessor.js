@@ -94,4 +94,5 @@ class Predecessor {
   }
 }
 
-module.exports = { Predecessor, snapshot }
+exports.Predecessor = Predecessor
+exports.snapshot = snapshot

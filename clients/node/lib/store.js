@@ -112,4 +112,5 @@ function connect(nodes, options = {}) {
   return new Store(nodes ?? (process.env.ASHLAR_ENDPOINTS || '127.0.0.1'), { ...options, tls: options.tls ?? tlsOfEnvironment() })
 }
 
-module.exports = { Store, connect }
+exports.Store = Store
+exports.connect = connect

@@ -320,4 +320,4 @@ class Table {
   }
 }
 
-module.exports = { Table }
+exports.Table = Table

@@ -81,4 +81,4 @@ class Tables {
   }
 }
 
-module.exports = { Tables }
+exports.Tables = Tables

@@ -88,4 +88,5 @@ class Waiter {
   }
 }
 
-module.exports = { Waiter, expiryOf }
+exports.Waiter = Waiter
+exports.expiryOf = expiryOf

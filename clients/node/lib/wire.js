@@ -265,4 +265,8 @@ function refusalOf({ bad, refused }) {
   return { code, reason, why, landed, afterMs: bad[api.StoreError.retry_after_ms] ?? 0, epoch }
 }
 
-module.exports = { Damaged, Reader, Writer, read, refusalOf }
+exports.Damaged = Damaged
+exports.Reader = Reader
+exports.Writer = Writer
+exports.read = read
+exports.refusalOf = refusalOf

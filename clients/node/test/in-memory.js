@@ -14,10 +14,9 @@ async function open(resolver, options) {
   return { address, store, table: store.table('t', { values: 'json' }) }
 }
 
-/** Declares a test that mocks timers and dates. It is skipped before Node.js 20.11, which cannot mock both together. */
+/** Declares a test that mocks timers and dates. */
 function withMockedTimers(name, work) {
-  const [major, minor] = process.versions.node.split('.').map(Number)
-  test(name, { skip: major < 20 || (major === 20 && minor < 11) }, async () => {
+  test(name, async () => {
     mock.timers.enable({ now: 1_900_000_000_000 })
     try {
       await work(ms => mock.timers.tick(ms))

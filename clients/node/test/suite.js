@@ -211,12 +211,8 @@ const work = {
   close: () => store.close()
 }
 
-const [major, minor] = process.versions.node.split('.').map(Number)
-const trustsIntermediates = major > 22 || (major === 22 && minor >= 9) || (major === 20 && minor >= 18)
-
 async function answer(c) {
   if (!work[c.do]) return { skipped: `Node.js has no ${c.do}` }
-  if (c.intermediate && !trustsIntermediates) return { skipped: `Node.js ${major}.${minor} trusts no intermediate authority` }
   if (c.connections) return { skipped: 'many calls share a connection' }
   if (c.after_ms) await new Promise(resolve => setTimeout(resolve, c.after_ms))
   try {
