@@ -17,11 +17,11 @@ PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_java")
 JAR = PROGRAM + ".jar"
 
 
-@unittest.skipUnless(shutil.which("javac"), "there is no javac here: tools/setup languages installs it")
+@unittest.skipUnless(shutil.which("javac"), "needs a JDK")
 class Java(unittest.TestCase):
     def setUp(self):
         if not os.path.exists(PROGRAM):
-            self.skipTest("the Java test program is not built: it needs JDK 17 and the target daemons")
+            self.skipTest("the Java test program is not built: it needs JDK 25 and the target daemons")
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
 

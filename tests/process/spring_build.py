@@ -59,11 +59,11 @@ def run_maven(directory, goals):
 def build(name, source, goals, boot="", depends_on=""):
     """Builds a copy of a project unless it is up to date, and returns the directory with its results and the fingerprint of its inputs."""
     if not shutil.which("mvn") or not shutil.which("javac"):
-        raise Unavailable("there is no Maven or JDK here: tools/setup --packages-only languages installs them")
+        raise Unavailable("needs Maven and a JDK")
     RESULTS.mkdir(parents=True, exist_ok=True)
     result, wanted = RESULTS / name, fingerprint(source, goals, boot, depends_on)
     with open(RESULTS / "lock", "w", encoding="ascii") as lock, tempfile.TemporaryDirectory(prefix="ashlar-spring.") as temporary:
-        fcntl.flock(lock, fcntl.LOCK_EX)  # Several test classes run at once, and Maven 3.8 cannot share its repository.
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Several test classes run at once, and must not repeat a build.
         if not (result / wanted).exists():
             shutil.rmtree(result, ignore_errors=True)
             copy = pathlib.Path(shutil.copytree(source, pathlib.Path(temporary, name), ignore=shutil.ignore_patterns("target")))

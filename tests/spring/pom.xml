@@ -8,13 +8,17 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
 
   <groupId>org.ashlar</groupId>
   <artifactId>spring-tests</artifactId>
   <version>1.0</version>
+
+  <properties>
+    <java.version>25</java.version>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -49,7 +53,7 @@
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-core</artifactId>
-      <version>7.9.0</version>
+      <version>7.12.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

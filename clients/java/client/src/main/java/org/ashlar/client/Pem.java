@@ -87,7 +87,7 @@ final class Pem {
                 default -> algorithm;
             });
             signature.initSign(candidate);
-            signature.update((byte) 0); // JDK 17 cannot verify an EdDSA signature of an empty message.
+            signature.update((byte) 0);
             byte[] signed = signature.sign();
             signature.initVerify(publicKey);
             signature.update((byte) 0);
