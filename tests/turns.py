@@ -51,7 +51,7 @@ SHARES = {
     "fuzz": (3, ["kernel", "server", "plugins", "interfaces", "tests/fuzz"]),
     "asan-process": (11, DAEMON),
     "tsan": (12, DAEMON),
-    "packages": (6, ["packaging", "clients/cpp", "server/main", "tools/package", "tests/process/cases_packages.py"]),
+    "packages": (15, ["packaging", "clients/cpp", "server/main", "tools/package", "tests/process/cases_packages.py"]),
     "lint": (4, ["kernel", "server", "clients", "plugins", "interfaces"]),
 }
 # These checks take too long for CI's rotation, or their results do not depend on the sources alone.

@@ -31,7 +31,7 @@ def check_tools() -> None:
     """Fails before the long builds if a later step could not run."""
     missing = [name for name in ("npm", "mvn", "javadoc", "go") if not shutil.which(name)] + ([] if find_helm() else ["helm"])
     if missing:
-        raise Failed(f"these programs are missing: {', '.join(missing)}. Install them, or run tools/setup --packages-only languages npm helm")
+        raise Failed(f"these programs are missing: {', '.join(missing)}. CONTRIBUTING.md says which versions to install")
 
 
 def check_libraries(with_arm64: bool) -> None:

@@ -72,7 +72,7 @@ def main() -> int:
         return 0
     missing = [one for one in (asked.needs, *asked.program[:1]) if asked.needs and not shutil.which(one)]
     if missing:
-        print(f"1..0 # SKIP there is no {missing[0]} here: tools/setup languages npm installs what is needed, before it builds")
+        print(f"1..0 # SKIP needs {missing[0]}; CONTRIBUTING.md lists the versions of the languages")
         return 0
     left_out = unsupported(asked.without)
     unknown = {*(asked.case or ()), *left_out} - set(CASES)

@@ -27,7 +27,7 @@ def libraries(build: pathlib.Path) -> Iterator[tuple[str, list[str]]]:
         words = words[words.index("--tap") + 1:]
         if words[0] == "--needs":
             if not shutil.which(words[1]):
-                sys.exit(f"there is no {words[1]} here: tools/setup languages npm installs it")
+                sys.exit(f"{words[1]} is not installed")
             words = words[2:]
         # A library with a list of unsupported cases runs them too, so that the table shows what it lacks.
         yield test["name"], words[2:] if words[0] == "--without" else words

@@ -241,7 +241,7 @@ class Project(unittest.TestCase):
 
 
 def go_alone():
-    """Returns an environment in which Go 1.19 and later download nothing and ignore the user's own settings."""
+    """Returns an environment in which Go downloads nothing and ignores the user's own settings."""
     cache = subprocess.run(["go", "env", "GOCACHE"], capture_output=True, text=True, check=True).stdout.strip()
     return {"GOFLAGS": "-mod=mod", "GOPROXY": "off", "GOTOOLCHAIN": "local", "GOWORK": "off", "GOCACHE": cache}
 
@@ -261,7 +261,7 @@ class Packages(Project):
 
     def test_the_node_js_package_installs_offline_and_runs_the_readme_examples(self):
         if not shutil.which("npm"):
-            self.skipTest("there is no npm here: tools/setup npm installs it")
+            self.skipTest("needs npm")
         folder = self.project("node")
         packed = json.loads(self.run_in(folder, "npm", "pack", "--json", os.path.join(CLIENTS, "node")))[0]
         names = {one["path"] for one in packed["files"]}
@@ -340,13 +340,13 @@ class Packages(Project):
         self.assertEqual(self.run_in(folder, "node", "program.js").splitlines(),
                          ["Rejected", "get playground false false", "ashlar,get,playground,,", "put none true true", "ashlar,put,none,Rejected,11"])
 
-    @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
+    @unittest.skipUnless(shutil.which("node"), "needs Node.js")
     def test_the_node_js_library_uses_a_response_that_arrived_while_its_event_loop_was_blocked(self):
         self.assertEqual(self.run_in(self.workspace.path, "node", "--input-type=module", "-e", BUSY_NODE), "3000000\n")
 
     def test_go_library_builds_and_passes_its_tests_and_the_readme_examples(self):
         if not shutil.which("go"):
-            self.skipTest("there is no go here: tools/setup languages installs it")
+            self.skipTest("needs Go")
         alone = go_alone()
         source = os.path.join(CLIENTS, "go")
         self.assertEqual(self.run_in(source, "gofmt", "-l", "."), "")
@@ -369,7 +369,7 @@ class Packages(Project):
         self.run_in(folder, "git", "checkout", "--quiet", "-B", "main")
         return folder
 
-    @unittest.skipUnless(shutil.which("npm"), "there is no npm here: tools/setup npm installs it")
+    @unittest.skipUnless(shutil.which("npm"), "needs npm")
     def test_the_node_js_library_can_be_installed_from_a_git_url(self):
         clone, folder = self.clone(), self.project("node-by-git")
         with open(os.path.join(folder, "package.json"), "w", encoding="utf-8") as file:
@@ -387,7 +387,7 @@ class Packages(Project):
                 "GIT_ALLOW_PROTOCOL": "file:https", "GIT_CONFIG_COUNT": "1",
                 "GIT_CONFIG_KEY_0": "url.file://%s.insteadOf" % clone, "GIT_CONFIG_VALUE_0": "https://git.shop.example/ashlar"}
 
-    @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
+    @unittest.skipUnless(shutil.which("go"), "needs Go")
     def test_go_library_works_under_a_custom_module_path(self):
         """The library is copied into a new repository that contains nothing else."""
         clone, folder = self.project("renamed"), self.project("shop-of-renamed")
@@ -407,7 +407,7 @@ class Packages(Project):
         self.workspace.file("shop-of-renamed/main.go", example)
         self.assertEqual(self.run_in(folder, "go", "run", ".", **alone).splitlines(), printed(example))
 
-    @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
+    @unittest.skipUnless(shutil.which("go"), "needs Go")
     def test_go_library_can_be_installed_from_a_git_url(self):
         alone, folder = self.served(self.clone()), self.project("shop-by-git")
         with open(os.path.join(CLIENTS, "go", "README.md"), encoding="utf-8") as text:
@@ -455,14 +455,14 @@ class Tls(Project):
         self.assertRegex(self.run_in(folder, *program), "^Rejected .*ashlar cert client")
         self.assertRegex(self.run_in(folder, *program, others), "^Unavailable .*(certificate|authority)")
 
-    @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
+    @unittest.skipUnless(shutil.which("node"), "needs Node.js")
     def test_the_node_js_library_connects_only_with_a_valid_client_certificate(self):
         folder = self.project("node")
         with open(os.path.join(folder, "cup.mjs"), "w", encoding="utf-8") as file:
             file.write(IN_NODE)
         self.check(folder, "node", "cup.mjs")
 
-    @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
+    @unittest.skipUnless(shutil.which("go"), "needs Go")
     def test_the_go_library_connects_only_with_a_valid_client_certificate(self):
         alone = go_alone()
         folder = self.module(alone)

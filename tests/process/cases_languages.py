@@ -1,7 +1,7 @@
 """The programs in docs/examples, which connect over TLS with Thrift's own library in each language.
 
 Each writes with `replace` and prints the `value` that it reads back. docs/client_author.md gives the generator's options.
-`tools/setup languages` installs what the programs need.
+`tools/setup languages` installs what the programs need, apart from Go, Java and Node.js.
 """
 
 import glob
@@ -88,7 +88,7 @@ class Languages(unittest.TestCase):
         run in the directory with the generated code."""
         missing = [need for need in needs if not (glob.glob(need) if "/" in need else shutil.which(need))]
         if missing:
-            self.skipTest("%s: no %s here; tools/setup languages installs all" % (language, ", ".join(missing)))
+            self.skipTest("%s: needs %s; see CONTRIBUTING.md" % (language, ", ".join(missing)))
         folder = self.workspace.file(name)
         os.makedirs(folder)
         os.symlink("../keys/client-app", os.path.join(folder, "client-app"))

@@ -34,12 +34,12 @@ class OnThreeNodes(EachLibrary):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
-    @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
+    @unittest.skipUnless(shutil.which("node"), "needs Node.js")
     def test_node_js_library_passes_its_own_tests(self):
         self.own_tests("node", "node", "test/in-memory.js")
         self.assertIn("requests a turn", self.own_tests("node", "node", "test/with-nodes.js"))
 
-    @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
+    @unittest.skipUnless(shutil.which("go"), "needs Go")
     def test_go_library_passes_its_own_tests(self):
         self.assertIn("requests a turn", self.own_tests("go", "go", "test", "-v", "-count=1", "-run", "TestNodes", ".", **go_alone()))
 

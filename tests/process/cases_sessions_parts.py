@@ -212,7 +212,7 @@ class InMemory(unittest.TestCase):
         table._run(sessions.save("ann", {}, {"d": "x"}, lifetime))
         self.assertEqual([sorted(one["keys"]) for one in table.get("ann").siblings], [list("abcd")])
 
-    @unittest.skipUnless(shutil.which("node"), "there is no Node.js here: tools/setup --packages-only languages installs it")
+    @unittest.skipUnless(shutil.which("node"), "needs Node.js")
     def test_node(self):
         program = """
 const { promisify } = require('util')

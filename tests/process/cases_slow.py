@@ -350,7 +350,7 @@ class Spans(Project):
         self.workspace.file("traces/program.mjs", NODE_SPANS % example.replace("around:", "timeout: 30_000, around:"))
         self.check_spans(self.run_in(folder, "node", "program.mjs"), 2)
 
-    @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
+    @unittest.skipUnless(shutil.which("go"), "needs Go")
     def test_go_hooks_get_the_timing_of_a_slow_request(self):
         alone = go_alone()
         folder = self.module(alone)

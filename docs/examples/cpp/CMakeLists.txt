@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 3.16...4.4)
 project(cart CXX)
 
 find_package(ashlar-client 0.9 REQUIRED)
