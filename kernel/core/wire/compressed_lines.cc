@@ -2,6 +2,8 @@
 
 #include <lz4.h>
 
+#include <algorithm>
+
 #include "wire/message_fields.h"
 
 namespace ashlar::wire {
@@ -20,11 +22,11 @@ CompressedLines compress_lines(const std::vector<ScanLine>& lines, Bytes& block)
     plain.reserve(sizer.size());
     FieldWriter writer(plain, protocol_of_early_writes);
     lines_fields(writer, lines);
-    block.resize(static_cast<std::size_t>(LZ4_compressBound(static_cast<int>(plain.size()))));
-    const int size = LZ4_compress_default(plain.data(), block.data(), static_cast<int>(plain.size()),
-                                          static_cast<int>(block.size()));
-    if (size <= 0 || static_cast<std::size_t>(size) >= plain.size() - plain.size() / 8) return {};
-    block.resize(static_cast<std::size_t>(size));
+    const int bound = LZ4_compressBound(static_cast<int>(plain.size()));
+    block.resize_and_overwrite(static_cast<std::size_t>(bound), [&](char* data, std::size_t) {
+        return LZ4_compress_default(plain.data(), data, static_cast<int>(plain.size()), bound);
+    });
+    if (block.empty() || block.size() >= plain.size() - plain.size() / 8) return {};
     return {block, static_cast<std::uint32_t>(plain.size())};
 }
 
@@ -32,10 +34,11 @@ bool decompress_lines(const CompressedLines& compressed, Bytes& decoded, std::ve
     const View block = compressed.block;
     const std::size_t size = compressed.decoded_bytes;
     if (size > decoded_bytes_max || size <= block.size() || size > block.size() * lz4_ratio_max) return false;
-    decoded.resize(size);
-    const int capacity = static_cast<int>(size);
-    if (LZ4_decompress_safe(block.data(), decoded.data(), static_cast<int>(block.size()), capacity) != capacity)
-        return false;
+    decoded.resize_and_overwrite(size, [&](char* data, std::size_t) {
+        return std::max(LZ4_decompress_safe(block.data(), data, static_cast<int>(block.size()), static_cast<int>(size)),
+                        0);
+    });
+    if (decoded.size() != size) return false;
     FieldReader reader(decoded, protocol_of_early_writes);
     lines_fields(reader, lines);
     return reader.done();

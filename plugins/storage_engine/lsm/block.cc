@@ -60,15 +60,13 @@ std::uint32_t seal_block(Bytes& out, View raw, bool compress, std::uint64_t seed
     std::size_t start = out.size();
     auto packing = Packing::raw;
     if (compress && raw.size() <= LZ4_MAX_INPUT_SIZE) {
-        int bound = LZ4_compressBound(static_cast<int>(raw.size()));
-        out.resize(start + static_cast<std::size_t>(bound));
-        int packed = LZ4_compress_default(raw.data(), out.data() + start, static_cast<int>(raw.size()), bound);
-        if (packed > 0 && static_cast<std::size_t>(packed) < raw.size() - raw.size() / 8) {
-            packing = Packing::lz4;
-            out.resize(start + static_cast<std::size_t>(packed));
-        } else {
-            out.resize(start);
-        }
+        const int bound = LZ4_compressBound(static_cast<int>(raw.size()));
+        out.resize_and_overwrite(start + static_cast<std::size_t>(bound), [&](char* data, std::size_t) {
+            const auto packed = static_cast<std::size_t>(
+                LZ4_compress_default(raw.data(), data + start, static_cast<int>(raw.size()), bound));
+            return packed < raw.size() - raw.size() / 8 ? start + packed : start;
+        });
+        if (out.size() > start) packing = Packing::lz4;
     }
     if (packing == Packing::raw) out.append(raw);
     kit::Writer w(out);
@@ -91,9 +89,11 @@ Result<Bytes> open_block(View sealed, std::uint64_t seed) {
     if (packing != Packing::lz4 || raw_bytes > block_raw_max || raw_bytes / 255 > packed.size())
         return fail(Code::corrupt, "unknown compression type or invalid block size");
     Bytes raw = block_buffer(raw_bytes);
-    raw.resize(raw_bytes);
-    int got =
-        LZ4_decompress_safe(packed.data(), raw.data(), static_cast<int>(packed.size()), static_cast<int>(raw_bytes));
+    int got = 0;
+    raw.resize_and_overwrite(raw_bytes, [&](char* data, std::size_t) {
+        got = LZ4_decompress_safe(packed.data(), data, static_cast<int>(packed.size()), static_cast<int>(raw_bytes));
+        return std::max(got, 0);
+    });
     if (got < 0 || static_cast<std::uint32_t>(got) != raw_bytes)
         return fail(Code::corrupt, "block decompression failed");
     return raw;
