@@ -43,8 +43,8 @@ class Contents(Portable):
         tree, = glob.glob(self.workspace.file("ashlar-*-linux-*"))
         with open(self.workspace.file("CMakeLists.txt"), "w") as project:
             project.write("cmake_minimum_required(VERSION 3.16)\nproject(trial CXX)\nunset(CMAKE_LIBRARY_ARCHITECTURE)\n"
-                          "find_package(ashlar-client REQUIRED)\n"
-                          'file(WRITE found "${ASHLAR_CLIENT_INCLUDE_DIRS}/ashlar/client.h;${pkgcfg_lib_ASHLAR_CLIENT_ashlar-client}")\n')
+                          "find_package(ashlar-client REQUIRED)\nlist(GET ASHLAR_CLIENT_INCLUDE_DIRS 0 searched_first)\n"
+                          'file(WRITE found "${searched_first}/ashlar/client.h;${pkgcfg_lib_ASHLAR_CLIENT_ashlar-client}")\n')
         run("cmake", "-G", "Ninja", "-S", self.workspace.path, "-B", self.workspace.file("build"), "-DCMAKE_PREFIX_PATH=" + tree)
         header, library = run("cat", self.workspace.file("found")).split(";")
         self.assertTrue(os.path.samefile(header, tree + "/include/ashlar/client.h"))
