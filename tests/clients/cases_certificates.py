@@ -137,5 +137,5 @@ def intermediate_ca_is_trusted(t: Trial) -> None:
     serve(t, folder, "node", "root")
     assert t.nodes[0].tls
     t.nodes[0].tls.load_verify_locations(folder / "middle.crt")
-    t.ask("connect", **t.options, tls=str(folder / "keys"), intermediate=True)
+    t.ask("connect", **t.options, tls=str(folder / "keys"))
     t.ask("get", key="a")
