@@ -75,6 +75,7 @@ private:
     int acked_ = -1;
     bool has_items_ = false;
     std::int64_t expiries_ignored_ = 0;
+    Reason short_rows_;
     bool clean_ = true;  ///< No record has failed so far, so the saved progress may advance.
 };
 
@@ -89,7 +90,7 @@ Exit Run::go() {
     if (!complete && clean_) static_cast<void>(note_.save(state_));
     const Account account{
         wanted_, text_->format(), text_->reader().remark(), state_.tally, before_, restorer_.kept_as_text(), complete,
-        seen_,   has_items_,      expiries_ignored_};
+        seen_,   has_items_,      expiries_ignored_,        short_rows_};
     return report(account, moved, progress_, session_);
 }
 
@@ -163,6 +164,7 @@ Result<Done> Run::resume_from(const State& noted) {
     while (first_.kind != import::Found::Kind::end && first_.end_offset <= noted.offset) {
         has_items_ = has_items_ || first_.is_item;
         if (first_.ignores_expiry) ++expiries_ignored_;
+        if (first_.is_short) short_rows_.add(first_.line);
         if (first_.kind == import::Found::Kind::record) seen_.add(first_.record.key);
         first_ = text_->reader().next();
     }
@@ -239,6 +241,7 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
 Result<Done> Run::add(import::Found found) {
     const std::string place = "line " + std::to_string(found.line);
     has_items_ = has_items_ || found.is_item;
+    if (found.is_short) short_rows_.add(found.line);
     if (found.kind == import::Found::Kind::settings) return Done{};
     if (found.kind == import::Found::Kind::refused) {
         batch_.tally.refuse(found.refusal.reason,
@@ -378,7 +381,8 @@ void add_import(Verb& ashlar) {
                       "Start from the beginning instead of resuming an interrupted import");
     verb.option("--acked", &asked.acked_file, "Append the key of each stored record to this file, in order")
         .offers(Offers::files);
-    verb.option("--strict", &asked.strict, "Exit with code 1 if any record is refused");
+    verb.option("--strict", &asked.strict,
+                "Exit with code 1 if any record is refused, and refuse every CSV row that has too few fields");
     verb.request_options(asked.options, Verb::Requests::write);
     verb.check([&](const Common&) {
         if (!fields.empty()) asked.key_field = fields.front();

@@ -38,6 +38,8 @@ void print_json(const Account& account, const Result<Done>& moved, const Progres
     document["failed"] = json_reasons(account.tally.failed);
     document["keys_repeated"] = account.seen.repeated();
     document["expiries_ignored"] = account.expiries_ignored;
+    document["short_rows"] = {{"count", account.short_rows.count},
+                              {"lines", boost::json::value_from(account.short_rows.lines)}};
     document["seconds"] = progress.seconds();
     document["records_per_second"] = progress.per_second(account.tally.records() - account.before);
     if (!account.remark.empty()) document["remark"] = account.remark;
@@ -47,15 +49,15 @@ void print_json(const Account& account, const Result<Done>& moved, const Progres
     session.document(document);
 }
 
-/// Lists the first lines as in "3, 7-9, 12". One line can have several records.
+/// Lists the first lines as in "on lines 3, 7-9, 12". One line can have several records.
 std::string line_list(const Reason& reason) {
-    std::string out;
+    std::string out = reason.lines.front() == reason.lines.back() ? "on line " : "on lines ";
     std::size_t at = 0;
     for (std::size_t ranges = 0; at < reason.lines.size() && ranges < line_ranges_shown; ++ranges) {
         const std::uint64_t first = reason.lines[at];
         std::uint64_t last = first;
         while (at < reason.lines.size() && reason.lines[at] - last <= 1) last = reason.lines[at++];
-        out += (out.empty() ? "" : ", ") + std::to_string(first) + (last == first ? "" : "-" + std::to_string(last));
+        out += (ranges == 0 ? "" : ", ") + std::to_string(first) + (last == first ? "" : "-" + std::to_string(last));
     }
     const std::int64_t others = reason.count - static_cast<std::int64_t>(at);
     if (others == 0) return out;
@@ -67,10 +69,7 @@ void print_reasons(const char* word, const Reasons& reasons, Colour colour, Outp
     out.line(out.paint(total > 0 ? colour : Colour::plain, std::string(word) + grouped(total)));
     for (const auto& [name, reason] : reasons) {
         out.line("  " + grouped(reason.count) + " x " + escape(name) + " (" + escape(reason.example) + ")");
-        if (!reason.lines.empty()) {
-            const bool is_one = reason.lines.front() == reason.lines.back();
-            out.line((is_one ? "    on line " : "    on lines ") + line_list(reason));
-        }
+        if (!reason.lines.empty()) out.line("    " + line_list(reason));
     }
 }
 
@@ -87,6 +86,13 @@ void print_text(const Account& account, const Progress& progress, Output& out) {
     print_reasons("refused ", tally.refused, Colour::yellow, out);
     print_reasons("failed  ", tally.failed, Colour::red, out);
     if (!account.remark.empty()) out.line(account.remark);
+    if (const Reason& rows = account.short_rows; rows.count > 0) {
+        out.line(out.paint(Colour::yellow, grouped(rows.count) + (rows.count == 1 ? " row has" : " rows have") +
+                                               " fewer fields than the header") +
+                 ", " + line_list(rows) +
+                 ". The missing fields were taken to be empty, as spreadsheets omit them. If such rows are damaged, "
+                 "use --strict to refuse them");
+    }
     if (account.seen.repeated() > 0) {
         out.line(out.paint(Colour::yellow, (account.seen.full() ? "at least " : "") + grouped(account.seen.repeated()) +
                                                (account.seen.repeated() == 1 ? " key" : " keys") +

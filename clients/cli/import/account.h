@@ -23,6 +23,7 @@ struct Account {
     const SeenKeys& seen;
     bool has_items = false;             ///< The input is a DynamoDB export, of which nothing may be left behind.
     std::int64_t expiries_ignored = 0;  ///< Records that never expire, although the input gives them a TTL or a time.
+    Reason short_rows = {};             ///< CSV rows whose missing last fields were taken to be empty.
 };
 
 /// Prints the report, including the failure that ended the run, if any. Returns the exit code.

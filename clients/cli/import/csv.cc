@@ -122,7 +122,6 @@ std::string CsvRows::remark() const {
                ", the first on line " + std::to_string(rows.first_line);
     };
     mention(repeated_headers_, "repetitions of the header that were skipped");
-    mention(short_rows_, "rows whose missing last fields were taken to be empty");
     if (splitter_->has_escapes())
         mention(with_backslashes_,
                 "rows with a backslash, which you should check because programs escape it differently");
@@ -192,7 +191,7 @@ Found CsvRows::next() {
     if (out.kind == Found::Kind::record) {
         const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
         if (std::ranges::any_of(piece->fields, has_backslash)) with_backslashes_.add(piece->line);
-        if (piece->omits_empty_fields) short_rows_.add(piece->line);
+        out.is_short = piece->omits_empty_fields;
     }
     out.line = piece ? piece->line : lines_.number();
     out.end_offset = lines_.offset();

@@ -54,7 +54,7 @@ private:
     std::vector<std::size_t> more_keys_at_;
     std::optional<std::size_t> value_at_, expires_at_;
     std::optional<CsvSplitter> splitter_;
-    Noted with_backslashes_, short_rows_, repeated_headers_;
+    Noted with_backslashes_, repeated_headers_;
     bool key_chosen_ = false;  ///< by the user, or by its name
 };
 

@@ -78,16 +78,33 @@ bool CsvSplitter::is_short(const CsvRow& row) const {
     return row.is_complete() && row.fields().size() > 1 && row.fields().size() < columns_;
 }
 
-/// Call this after a short row. Programs that omit empty last fields do so in many rows, so a single short row among
-/// many whole ones has probably been truncated or has lost a delimiter.
-bool CsvSplitter::stands_alone() {
+/// A line break in an unquoted field splits a row into short ones. Returns the size of the lines from `at` on that
+/// supply exactly the fields that `beginning` lacks, or 0 if there are none or if another short row follows them.
+std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t at) {
+    std::size_t fields = beginning.fields().size(), bytes = 0;
+    while (fields < columns_ && bytes < broken_row_bytes_max) {
+        const Span part = parse(at + bytes, assumed_escapes());
+        if (part.bytes == 0 || !part.row.is_complete()) return 0;
+        fields += part.row.fields().size() - 1;
+        bytes += part.bytes;
+    }
+    return fields == columns_ && !is_short(parse(at + bytes, assumed_escapes()).row) ? bytes : 0;
+}
+
+/// Judges the short row that ends `at` bytes ahead. Programs that omit empty last fields do so in many rows, so a
+/// single short row among many whole ones is probably damaged. The parts of a split row are no evidence of such a
+/// program.
+bool CsvSplitter::stands_alone(std::size_t at) {
     if (met_short_row_ && whole_rows_ < lone_row_distance) return false;
     std::size_t following = 0;
-    for (std::size_t at = 0; following < lone_row_distance && at < lines_.peek_bytes_max(); ++following) {
+    for (; following < lone_row_distance && at < lines_.peek_bytes_max(); ++following) {
         const Span span = parse(at, assumed_escapes());
         if (span.bytes == 0) break;
-        if (is_short(span.row)) return false;
         at += span.row.is_complete() ? span.bytes : span.first_line_bytes;
+        if (!is_short(span.row)) continue;
+        const std::size_t rest = following == 0 ? 0 : rest_of_split_row(span.row, at);
+        if (rest == 0) return false;
+        at += rest;
     }
     return whole_rows_ + following >= lone_row_distance;
 }
@@ -149,7 +166,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     Line line;
     if (lines_.offset() < doubtful_end_) {
         if (!lines_.next(line) || line.content().empty()) return std::nullopt;
-        out.refusal = {"line that may be part of an earlier row with broken quotes", ""};
+        out.refusal = {"line that may be part of an earlier damaged row", ""};
         return out;
     }
     Span span = interpret(0);
@@ -176,9 +193,10 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     if (is_blank || span.row.filled_fields() == 0) return std::nullopt;
     if (!is_short(span.row)) {
         ++whole_rows_;
-    } else if (stands_alone()) {
+    } else if (const std::size_t rest = rest_of_split_row(span.row, 0); stands_alone(rest)) {
+        doubtful_end_ = lines_.offset() + rest;
         out.refusal = {"row with fewer fields than all rows around it",
-                       "if its last fields are empty, add their delimiters"};
+                       "put a field that has a line break in quotes, or add the delimiters of empty last fields"};
         return out;
     } else {
         out.omits_empty_fields = met_short_row_ = true;

@@ -53,7 +53,8 @@ private:
     CsvRow parse_line(std::string_view line) const;
     bool is_too_wide(const CsvRow& row) const;
     bool is_short(const CsvRow& row) const;
-    bool stands_alone();
+    std::size_t rest_of_split_row(const CsvRow& beginning, std::size_t at);
+    bool stands_alone(std::size_t at);
     bool fits(const CsvRow& row) const;
     bool may_have_swallowed_rows(const Span& span);
     std::size_t rest_of_broken_row();

@@ -8,6 +8,11 @@ constexpr std::size_t reasons_max = 50, lines_max = 5000;
 
 }  // namespace
 
+void Reason::add(std::uint64_t line) {
+    ++count;
+    if (lines.size() < lines_max) lines.push_back(line);
+}
+
 void Tally::add(Reasons& into, const std::string& reason, const Reason& more) {
     bool room = into.contains(reason) || into.size() < reasons_max;
     Reason& at = into[room ? reason : "other reasons"];

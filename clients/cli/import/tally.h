@@ -17,6 +17,9 @@ struct Reason {
     std::string cause =
         {};  ///< A fixed word for scripts, such as the node's reason, or "several" if the records differ.
     std::vector<std::uint64_t> lines = {};  ///< Where the records begin in the input. At most 5,000 are listed.
+
+    /// Counts one more record, which begins on this line.
+    void add(std::uint64_t line);
 };
 using Reasons = std::map<std::string, Reason>;
 

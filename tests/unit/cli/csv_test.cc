@@ -139,7 +139,7 @@ TEST(Csv, AQuoteThatIsNeverClosedCostsItsLine) {
 
 TEST(Csv, TheOtherLinesOfABrokenRowAreNotMistakenForRows) {
     const std::string broken = "!row with broken quotes";
-    const std::string doubt = "!line that may be part of an earlier row with broken quotes";
+    const std::string doubt = "!line that may be part of an earlier damaged row";
     EXPECT_EQ(read_csv("key,value\na,\"say \"hi\nfirst, second\nthird, last\"\nb,2\n"),
               (Texts{broken, doubt, doubt, "b=2"}));
     // The stray quote is closed by one that opens a later field.
@@ -172,14 +172,12 @@ TEST(Csv, AFewRowsWithEscapedQuotesCostOnlyTheRowsThatDependOnEscapes) {
     EXPECT_EQ(read_csv(text, {"", "", 0, 0, false, false})[0], "both=x\\\\y");
 }
 
-TEST(Csv, RepeatedHeadersAndShortRowsAreReported) {
+TEST(Csv, RepeatedHeadersAreReported) {
     Lines lines(text_source("key,value,n\na,1,\nkey,value,n\nb,2\n\xEF\xBB\xBFkey,value,n\nkey,3,\n"), 4096);
     CsvRows reader(lines, {"key", "value"});
     ASSERT_FALSE(reader.open());
     EXPECT_EQ(all_found(reader), (Texts{"a=1", "b=2", "key=3"}));
-    EXPECT_EQ(reader.remark(),
-              "repetitions of the header that were skipped: 2, the first on line 3; "
-              "rows whose missing last fields were taken to be empty: 1, the first on line 4");
+    EXPECT_EQ(reader.remark(), "repetitions of the header that were skipped: 2, the first on line 3");
 }
 
 TEST(Csv, AShortRowIsRefusedIfItStandsAloneAmongManyWholeOnes) {
@@ -191,7 +189,10 @@ TEST(Csv, AShortRowIsRefusedIfItStandsAloneAmongManyWholeOnes) {
     };
     EXPECT_EQ(count_refused(400, {0, 200, 399}), 3);
     EXPECT_EQ(count_refused(400, {150, 183, 216}), 0);
-    EXPECT_EQ(count_refused(400, {50, 51, 300}), 1);
+    EXPECT_EQ(count_refused(400, {50, 51, 52, 300}), 1);
+    // Each pair has the fields of one row, whose second line is refused for another reason.
+    EXPECT_EQ(count_refused(400, {50, 51, 60, 61}), 2);
+    EXPECT_EQ(count_refused(400, {50, 51, 60}), 0);
     EXPECT_EQ(count_refused(10, {5}), 0);
 }
 

@@ -248,5 +248,47 @@ TEST(DamagedInput, ACsvRowThatHasLostADelimiterOrItsEndIsRefused) {
     }
 }
 
+TEST(DamagedInput, ACsvRowThatALineBreakHasSplitIsRefused) {
+    for (unsigned seed = 0; seed < damaged_input_seeds && !HasFailure(); ++seed) {
+        std::mt19937 chance(seed);
+        DamagedFile file{"id,text,n,unit\n", {}};
+        for (int i = 0; i < 200; ++i) {
+            const std::string key = "k" + std::to_string(i);
+            const char* split[] = {",green\ntea,7,cups", ",green\n\nor black\ntea,7,cups", ",a\nb,c\nd,e"};
+            const bool is_damaged = file.may_damage_next() && chance() % 10 == 0;
+            file.add({key, "tea", is_damaged}, key + (is_damaged ? one_of(chance, split) : ",tea,7,cups"));
+            file.text += "\n";
+        }
+        SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
+        Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
+        CsvRows reader(lines, {.key = "id", .value = "text"});
+        ASSERT_EQ(reader.open(), std::nullopt);
+        expect_accounted_for(file, reader, true, false);
+    }
+}
+
+TEST(DamagedInput, EveryShortCsvRowIsRefusedOrMarkedInAFileOfAnySize) {
+    for (unsigned seed = 0; seed < damaged_input_seeds && !HasFailure(); ++seed) {
+        std::mt19937 chance(seed);
+        const std::uint64_t last_line = 2 + chance() % 300, rarity = 1 + chance() % 60;
+        std::string text = "id,text,n,unit\n";
+        std::set<std::uint64_t> short_lines, reported;
+        for (std::uint64_t line = 2; line <= last_line; ++line) {
+            std::string row = "k,tea,7,cups";
+            if (chance() % rarity == 0) {
+                row.erase(row.find(',', chance() % row.rfind(',')), chance() % 2 == 0 ? 1 : row.size());
+                short_lines.insert(line);
+            }
+            text += row + "\n";
+        }
+        Lines lines(text_source(text, 200 + chance() % 800), 4096);
+        CsvRows reader(lines, {.key = "id", .value = "text", .delimiter = ',', .header_line = 1});
+        ASSERT_EQ(reader.open(), std::nullopt);
+        for (Found found; (found = reader.next()).kind != Found::Kind::end;)
+            if (found.kind == Found::Kind::refused || found.is_short) reported.insert(found.line);
+        EXPECT_EQ(reported, short_lines) << "seed " << seed;
+    }
+}
+
 }  // namespace
 }  // namespace ashlar::cli::import
