@@ -38,16 +38,16 @@ class Resuming(unittest.TestCase):
         done = Cli(daemon)("scan", "-t", table, "--limit", "0", "--keys-only")
         return len(done.stdout.splitlines())
 
-    def interrupted(self, table, cli):
+    def interrupted(self, table, cli, form="json"):
         """Interrupts an import with Ctrl-C after part of the file is stored, and returns the file's path. A throttled connection
         keeps the import from finishing first."""
         pipe = self.workspace.file("input-" + table)
-        text = lines(self.count)
+        text = lines(self.count) if form == "json" else "key,value\n" + "".join("k%d,tea\n" % number for number in range(self.count))
         with open(pipe, "w") as out:
             out.write(text)
         state = pipe + ".ashlar-import"
         with SlowLine(self.daemon.client_port, 3000) as line:
-            process = subprocess.Popen([ASHLAR, "import", pipe, "--format", "json", "-t", table, "--batch", "1", "--json"],
+            process = subprocess.Popen([ASHLAR, "import", pipe, "--format", form, "-t", table, "--batch", "1", "--json"],
                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                        env={**cli.environment, "ASHLAR_ENDPOINTS": line.endpoint, "ASHLAR_TIMEOUT": SLOWEST_ANSWER})
             wait_until("a note", lambda: os.path.exists(state) or process.poll() is not None)
@@ -56,6 +56,14 @@ class Resuming(unittest.TestCase):
         self.assertEqual(process.returncode, 130, said)
         self.assertGreater(json.loads(out)["stored"], 0)
         return pipe
+
+    def test_an_import_starts_from_the_beginning_with_an_option_that_changes_what_is_stored(self):
+        cli = Cli(self.daemon)
+        cli("table", "create", "options")
+        for options in [], ["--strict"], ["--ttl", "1h"], ["--record-bytes-max", "1k"]:
+            with self.subTest(options):
+                code, report = cli.json("import", self.interrupted("options", cli, "csv"), "--format", "csv", "-t", "options", *options)
+                self.assertEqual((code, report["stored"], report["records_of_earlier_runs"] > 0), (0, self.count, not options))
 
     def test_an_import_starts_from_the_beginning_if_its_table_was_recreated(self):
         for table, cli in (("anew", Cli(self.daemon)), ("anew-blind", Cli(endpoints=self.daemon.endpoint))):

@@ -142,6 +142,9 @@ Result<Done> Run::load_progress() {
     for (const std::string& name : wanted_.more_key_fields) state_.identity += " key " + name;
     if (!wanted_.expires_field.empty()) state_.identity += " expires " + wanted_.expires_field;
     if (!wanted_.escape.empty()) state_.identity += " escape " + wanted_.escape;
+    if (wanted_.strict && text_->format() == "csv") state_.identity += " strict";
+    if (wanted_.ttl_s) state_.identity += " default ttl " + std::to_string(*wanted_.ttl_s);
+    if (wanted_.record_bytes_max > 0) state_.identity += " at most " + std::to_string(wanted_.record_bytes_max);
     state_.place = target_.place();
     const std::string path = wanted_.state_file.empty() ? wanted_.file + ".ashlar-import" : wanted_.state_file;
     auto note = NoteFile::open(path);
