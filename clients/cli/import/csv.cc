@@ -141,9 +141,13 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     const auto beyond = fields.begin() + static_cast<std::ptrdiff_t>(std::min(fields.size(), names_.size()));
     const bool more = std::any_of(beyond, fields.end(), [](const std::string& field) { return !field.empty(); });
     if (fields.size() < names_.size() || more) {
+        const char* advice = fields.size() == 1
+                                 ? "; if it is the rest of the row above, that row is incomplete, and the field with "
+                                   "the line break needs quotes"
+                                 : "; see --header-line";
         return refuse("row with a different number of fields than the header",
                       std::to_string(fields.size()) + " instead of " + std::to_string(names_.size()) +
-                          " as in the header on line " + std::to_string(header_line_) + "; see --header-line");
+                          " as in the header on line " + std::to_string(header_line_) + advice);
     }
     if (!columns_.any_bytes && !std::all_of(fields.begin(), fields.end(), is_utf8)) {
         return refuse("not UTF-8: specify the file's encoding, for example --encoding windows-1252");

@@ -13,6 +13,7 @@ constexpr std::size_t rows_most = 50;
 constexpr std::size_t title_rows_most = 10;
 constexpr const char* title_doubt =
     "the header could be the first line or the line after the empty line: choose one with --header-line";
+constexpr const char* header_doubt = "cannot tell which line is the header: specify it with --header-line";
 
 struct SampleRow {
     std::size_t at = 0;
@@ -52,11 +53,17 @@ std::vector<SampleRow> rows_of(std::string_view sample, bool whole, char delimit
     return out;
 }
 
-/// Counts the rows after a header, and those with as many fields as the header.
+/// Counts the rows after a header.
 struct Fit {
-    std::size_t rows = 0, fitting = 0;
+    std::size_t rows = 0;
+    std::size_t fitting = 0;    ///< These have as many fields as the header.
+    std::size_t delimited = 0;  ///< These have several fields.
+    std::size_t complete = 0;   ///< These have all the header's fields, and any further ones are empty.
+    std::size_t too_wide = 0;
     bool mostly() const { return fitting * 2 > rows || rows == 0; }
     bool wholly() const { return fitting == rows; }
+    /// Whether the rows confirm the header, if one allows for empty last fields that were omitted or added.
+    bool loosely() const { return complete > 0 && too_wide * 2 < rows; }
 };
 
 Fit fit_of(const std::vector<SampleRow>& rows, std::size_t header) {
@@ -64,6 +71,10 @@ Fit fit_of(const std::vector<SampleRow>& rows, std::size_t header) {
     for (std::size_t i = header + 1; i < rows.size(); ++i) {
         ++out.rows;
         out.fitting += rows[i].width == rows[header].width ? 1 : 0;
+        out.delimited += rows[i].width > 1 ? 1 : 0;
+        const bool is_too_wide = rows[i].fields.size() > rows[header].width;
+        out.too_wide += is_too_wide ? 1 : 0;
+        out.complete += !is_too_wide && rows[i].width >= rows[header].fields.size() ? 1 : 0;
     }
     return out;
 }
@@ -190,7 +201,7 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
         if (delimiter != 0) out.delimiter = delimiter;
         return out;
     }
-    std::vector<Reading> plain, titled;
+    std::vector<Reading> plain, titled, ragged;
     bool table = false;
     for (char candidate : {',', ';', '\t', '|'}) {
         if (delimiter != 0 && candidate != ',') break;
@@ -206,18 +217,20 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
             titled.push_back({{candidate, rows[block].at, blanks, ""}, block, fit_of(rows, block).wholly()});
             continue;
         }
-        if (rows[0].fields.size() > 1 && fit.mostly()) {
+        if (rows[0].fields.size() > 1 && (fit.mostly() || fit.delimited * 2 > fit.rows)) {
             const bool title = !at_header && may_be_title(blanks ? rows_of(sample, whole, candidate, false) : rows);
             const char* flaw = title ? title_doubt : "";
-            plain.push_back({{candidate, rows[0].at, blanks, flaw}, 0, fit.wholly()});
+            if (!at_header && !fit.mostly() && !fit.loosely() && is_table(rows)) flaw = header_doubt;
+            (fit.mostly() ? plain : ragged).push_back({{candidate, rows[0].at, blanks, flaw}, 0, fit.wholly()});
         }
         if (const std::size_t at = at_header ? 0 : below_title(rows); at > 0)
             titled.push_back({{candidate, rows[at].at, blanks, ""}, at, fit_of(rows, at).wholly()});
     }
     if (!plain.empty()) return choose(std::move(plain));
     if (!titled.empty()) return choose(std::move(titled));
+    if (!ragged.empty()) return choose(std::move(ragged));
     if (delimiter != 0) out.delimiter = delimiter;
-    if (table && !at_header) out.flaw = "cannot tell which line is the header: specify it with --header-line";
+    if (table && !at_header) out.flaw = header_doubt;
     return out;
 }
 

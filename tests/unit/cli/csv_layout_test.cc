@@ -22,6 +22,21 @@ TEST(CsvLayout, ChoosesTheDelimiterThatFitsAllRows) {
     EXPECT_EQ(layout(""), ", 0");
 }
 
+TEST(CsvLayout, FindsTheDelimiterIfMostRowsOmitOrAddEmptyLastFields) {
+    EXPECT_EQ(layout("id;name;note\n1;Ann\n2;Bob\n3;Cy;vip\n"), "; 0");
+    EXPECT_EQ(layout("id\tname\tnote\n1\tAnn\n2\tBob\n"), "\t 0");
+    EXPECT_EQ(layout("id;name\n1;Ann;\n2;Bob;\n"), "; 0");
+    EXPECT_EQ(layout("id,name,note\n1,Ann\n2,Bob\n3,Cy,vip\n4,Di,vip\n"), ", 0");
+    EXPECT_EQ(layout("name|alias\nAnn\nBob\n"), ", 0") << "one column";
+}
+
+TEST(CsvLayout, AHeaderThatNoRowConfirmsMustBeChosenButStillShowsTheDelimiter) {
+    for (const char* text : {"id;name\n1;Ann;x\n2;Bob;y\n", "Sales;2024;all;towns\nid;name;n\n1;tea;2\n2;cup;3\n"}) {
+        EXPECT_NE(layout(text).find("--header-line"), std::string::npos) << text;
+        EXPECT_EQ(csv_layout(text, true, 0, true).delimiter, ';') << text;
+    }
+}
+
 TEST(CsvLayout, AnAmbiguousDelimiterIsAnErrorThatSuggestsTheDelimiterOption) {
     EXPECT_EQ(layout("a,b;c\n1,2;3\n"), "the delimiter could be \",\" or \";\": choose one with --delimiter");
     EXPECT_EQ(layout("a,b;c\n1,2;3\n", ';'), "; 0");
