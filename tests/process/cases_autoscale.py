@@ -5,6 +5,7 @@ import os
 import re
 import shlex
 import subprocess
+import time
 import unittest
 import urllib.request
 
@@ -27,6 +28,7 @@ def metrics_have(daemon, *lines):
 class ScalingCluster(unittest.TestCase):
     long = True
     nodes, dcs = 3, 1
+    detector = QUICK
 
     def setUp(self):
         self.workspace = Workspace()
@@ -34,7 +36,7 @@ class ScalingCluster(unittest.TestCase):
         # The initial nodes have capacity 2, whereas those that autoscale starts have the default of 1. Autoscale must still count
         # each new node as one whole node.
         self.cluster = Cluster(self.workspace, self.nodes, dcs=self.dcs, node__capacity="2",
-                               **{"partitioner__equal_partitions__partitions": "256", **QUICK})
+                               **{"partitioner__equal_partitions__partitions": "256", **self.detector})
         self.cluster.start()
         self.admin = "127.0.0.1:%d" % self.cluster.daemons[0].admin_port
         self.environment = clean_environment(
@@ -244,8 +246,16 @@ class AutoscaleOfFourNodes(ScalingCluster):
             raise AssertionError("%s\n%s" % (error, said())) from error
         self.assertIn("no advice during rebalancing; n3 is down.", said())
         self.assertIn("needs a replacement for n3, which is down: requesting node-1 in rack ", said())
-        self.assertIn("n3 is down: replacing it with node-1.", said())
+        self.assertIn("n3 is down: replacing it with node-1\nn3 has been force-removed. Release its machine", said())
         self.assertNotIn("node-2", said())
+
+    def test_nobody_is_told_to_release_a_dead_node_that_holds_the_last_copy(self):
+        self.ashlar("table", "create", "single", "--replicas", "1")
+        self.cluster.daemons[2].kill()
+        self.addCleanup(subprocess.run, [SCRIPT, "remove"], env={**self.environment, "ASHLAR_NODE": "node-1"}, check=False)
+        said = self.run_autoscale("--max-nodes", "9", "--every", "1", "--replace-dead-after", "5s", "--add-command", shlex.quote(SCRIPT) + " add")
+        wait_until("the rejection", lambda: "had a plan rejected" in said(), 3 * PATIENCE_S)
+        self.assertNotIn("Release", said())
 
     def test_a_machine_that_autoscale_did_not_start_is_left_for_the_operator_to_stop(self):
         returned = self.workspace.file("returned")
@@ -261,6 +271,11 @@ class AutoscaleOfFourNodes(ScalingCluster):
         wait_until("the reason in the status", lambda: "--admin names no other node" in self.ashlar("status"), 3 * PATIENCE_S)
         self.assertEqual(self.members(), ["n1", "n2", "n3", "n4"])
 
+
+class AutoscaleDuringABackup(ScalingCluster):
+    nodes = 4
+    detector = {**QUICK, "failure_detector__heartbeat__down_after": "5m"}
+
     def test_a_node_that_has_left_is_kept_until_the_backup_that_reads_it_has_ended(self):
         began, resume = self.workspace.file("began"), self.workspace.file("resume")
         backup = subprocess.Popen([command_of(BUILD), "--admin", self.admin, "backup", "create", "--transfers", "1", "--to-command",
@@ -273,6 +288,9 @@ class AutoscaleOfFourNodes(ScalingCluster):
         said = self.run_autoscale("--max-nodes", "9", "--scale-up-after", "5s", "--scale-down-after", "5s", "--machine-time", "0s", "--every", "1")
         self.admin = self.admin.partition(",")[2]
         wait_until("the reason in the status", lambda: "keeps the machine of n4" in self.ashlar("status"), 3 * PATIENCE_S)
+        # The node now misses a poll, but is not silent for long enough to be down.
+        with self.cluster.daemons[3].paused():
+            time.sleep(6)
         self.assertEqual((self.members(), "n4 can now be stopped" in said()), (["n1", "n2", "n3"], False))
         self.workspace.file("resume", "go")
         self.assertEqual(backup.wait(PATIENCE_S), 0)

@@ -169,7 +169,10 @@ void Cluster::advised(std::size_t who, std::uint32_t place, const server::RingRe
     for (const Step& step : scaling_->operators[who].next.next(seen, agenda_.now().us / 1'000'000)) {
         trace_.note(agenda_.now(), "operator ", who, " at n", place, ": ", step.sentence);
         if (step.kind == Step::Kind::add) hire(who, step.nodes.front());
-        if (step.kind == Step::Kind::remove) let_go(step.nodes.front());
+        if (step.kind == Step::Kind::remove) {
+            let_go(step.nodes.front());
+            scaling_->operators[who].next.returned(step.nodes.front(), true, agenda_.now().us / 1'000'000);
+        }
         if (step.kind == Step::Kind::join || step.kind == Step::Kind::leave || step.kind == Step::Kind::cancel)
             change_size(who, place, step);
     }

@@ -317,8 +317,6 @@ void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& adv
         step.nodes.insert(step.nodes.begin(), newcomers->front());
         step.sentence = dead->name + " is down: replacing it with " + kit::joined(step.nodes);
     }
-    step.sentence +=
-        ". Release the machine of " + dead->name + " yourself, and never restart the node with its old data directory";
     out.push_back(std::move(step));
 }
 

@@ -56,7 +56,7 @@ public:
     std::vector<Step> next(const Seen& seen, std::int64_t now);
     /// Records the end of the add command for this machine. `how` is a text such as "with exit code 3 after 12 s".
     Step added(const std::string& node, bool well, const std::string& how, std::int64_t now);
-    /// Records the end of the command that releases this machine.
+    /// Records the end of the command that releases this machine. Every remove step needs this call.
     void returned(const std::string& node, bool well, std::int64_t now);
     /// Forgets an add step that was not carried out, as in a dry run.
     void forget(const std::string& node) { machines_.forget(node); }

@@ -66,8 +66,10 @@ void tell_members(const Session& session, const Seen& seen, const thrift::Change
     }
 }
 
-/// Returns the value of Seen::attended. A node that does not respond at its admin address is of no use to a backup.
-std::set<std::string> find_attended(const Session& session, const std::vector<thrift::NodeStanding>& nodes) {
+/// Returns the value of Seen::attended, given its value at the last poll. A node that does not respond keeps its former
+/// state until it is down, because a backup survives a short pause.
+std::set<std::string> find_attended(const Session& session, const std::vector<thrift::NodeStanding>& nodes,
+                                    const std::set<std::string>& before) {
     thrift::StatusRequest request;
     request.__set_counters(true);
     std::set<std::string> out;
@@ -77,8 +79,8 @@ std::set<std::string> find_attended(const Session& session, const std::vector<th
         Connection<thrift::AshlarAdminClient> link(*route);
         link.take_waiting();
         const auto status = link.ask(Repeat::never, &thrift::AshlarAdminClient::status, request);
-        if (status && status->node == node.node && is_attended(*status))
-            out.insert(node.machine.empty() ? node.name : node.machine);
+        const std::string& name = node.machine.empty() ? node.name : node.machine;
+        if (status ? status->node == node.node && is_attended(*status) : before.contains(name)) out.insert(name);
     }
     return out;
 }
@@ -150,7 +152,7 @@ std::optional<Seen> Operator::look() {
         return std::nullopt;
     }
     if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
-    if (!seen->moves) seen->attended = find_attended(session_, seen->nodes);
+    if (!seen->moves) seen->attended = attended_ = find_attended(session_, seen->nodes, attended_);
     machines_ = WholeMachines(*seen);
     only_contact_ = find_only_contact(session_, *seen);
     const std::vector<Step> steps = next_.next(machines_.seen(), now());
@@ -234,8 +236,7 @@ void Operator::carry_out(const Step& step) {
         case Step::Kind::add:
             return run_command(wanted_.add_command, true, step);
         case Step::Kind::remove:
-            if (give_back_) return give_back_(step.nodes.front());
-            return run_command(step.is_own ? wanted_.remove_command : "", false, step);
+            return release(step);
         case Step::Kind::cancel: {
             thrift::ChangeRingRequest request;
             request.action = "cancel";
@@ -249,8 +250,19 @@ void Operator::carry_out(const Step& step) {
     }
 }
 
+void Operator::release(const Step& step) {
+    const std::string& node = step.nodes.front();
+    if (give_back_) {
+        give_back_(node);
+    } else if (step.is_own && !wanted_.remove_command.empty()) {
+        return run_command(wanted_.remove_command, false, step);
+    } else {
+        log_line(node + " can now be stopped");
+    }
+    next_.returned(node, true, now());
+}
+
 void Operator::run_command(const std::string& command, bool adds, const Step& step) {
-    if (command.empty()) return log_line(step.nodes.front() + " can now be stopped");
     const auto started = commands_.start(command, adds, step.nodes.front(), step.datacentre, step.rack);
     if (started) return;
     const std::string how = "immediately: " + started.failure().sentence;
@@ -289,7 +301,12 @@ void Operator::change_members(const Step& step) {
     next_.agreed(planned->epoch);
     if (leaves)
         for (const std::string& name : step.nodes) next_.leaves(name);
-    if (!step.dead.empty()) next_.gave_up(step.dead, now());
+    if (step.dead.empty()) return;
+    next_.gave_up(step.dead, now());
+    // This advice must follow the commit, because the plan is rejected if the node holds the last copy of any data.
+    log_line(step.dead +
+             " has been force-removed. Release its machine yourself, and never restart the node with its old data "
+             "directory");
 }
 
 }  // namespace ashlar::cli::autoscale

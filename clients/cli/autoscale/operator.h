@@ -57,6 +57,7 @@ private:
     void leave_note(const Seen& seen);
     void log_dry_run(const std::vector<Step>& steps);
     void carry_out(const Step& step);
+    void release(const Step& step);
     void run_command(const std::string& command, bool adds, const Step& step);
     void change_members(const Step& step);
     void send_targets(const thrift::ChangeRingRequest& request);
@@ -73,7 +74,8 @@ private:
     const std::pair<std::int64_t, std::int64_t> clocks_;
     MachineCommands commands_;
     TargetsNotice targets_{wanted_.rules, wanted_.look_every_s};
-    Seen told_;  ///< The cluster when the targets were last sent.
+    Seen told_;                       ///< The cluster when the targets were last sent.
+    std::set<std::string> attended_;  ///< The last value of Seen::attended.
     bool has_recalled_ = false;
     thrift::AutoscaleNote noted_;  ///< The last note that was sent or loaded.
     std::int64_t note_again_ = 0;

@@ -47,7 +47,7 @@ void RemovedMachines::force_removed(const std::string& node, std::int64_t now) {
 void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaited, std::int64_t now) {
     std::erase_if(releases_, [&](const auto& one) {
         const auto& [name, release] = one;
-        return is_in_use(seen, name) || (!release.has_failed && now - release.since >= stops_within_s);
+        return is_in_use(seen, name) || (!release.has_failed() && now - release.since >= stops_within_s);
     });
     for (const thrift::NodeStanding& node : seen.nodes) {
         const std::string& name = node.name;
@@ -91,12 +91,13 @@ std::map<std::string, Place> RemovedMachines::due(const Seen& seen, std::int64_t
 }
 
 void RemovedMachines::released(const std::string& node, bool well) {
-    if (const auto release = releases_.find(node); release != releases_.end()) release->second.has_failed = !well;
+    if (const auto release = releases_.find(node); release != releases_.end())
+        release->second.state = well ? Release::State::done : Release::State::failed;
 }
 
 void RemovedMachines::keep_all() {
     record_ = {};
-    std::erase_if(releases_, [](const auto& one) { return one.second.has_failed; });
+    std::erase_if(releases_, [](const auto& one) { return one.second.has_failed(); });
 }
 
 std::set<std::string> RemovedMachines::reserved_names() const {
@@ -108,7 +109,7 @@ std::set<std::string> RemovedMachines::reserved_names() const {
 std::vector<std::string> RemovedMachines::troubles(const Seen& seen, const std::string& datacentre) const {
     std::vector<std::string> out;
     for (const auto& [name, release] : releases_)
-        if (release.has_failed && lies_in(release.where, datacentre))
+        if (release.has_failed() && lies_in(release.where, datacentre))
             out.push_back("could not release the machine of " + name + " and will try again: see the autoscaler's log");
     for (const auto& [name, kept] : record_.kept)
         if (kept.is_reported && lies_in(kept.where, datacentre))
@@ -129,7 +130,7 @@ void RemovedMachines::recall(Record record) {
 RemovedMachines::Record RemovedMachines::record() const {
     Record out = record_;
     for (const auto& [name, release] : releases_)
-        if (release.has_failed) out.unreleased.emplace(name, release.where);
+        if (release.state != Release::State::done) out.unreleased.emplace(name, release.where);
     return out;
 }
 

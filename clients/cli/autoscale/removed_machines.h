@@ -42,7 +42,8 @@ public:
     /// Returns the machines to release now: those whose nodes have left, hold no hints and are not in use, and those
     /// whose release must be repeated. Call this after look().
     std::map<std::string, Place> due(const Seen& seen, std::int64_t now);
-    /// Records the end of the command that releases a machine.
+    /// Records the end of the command that releases a machine. Until it has succeeded, the name is not reused, because
+    /// the command could delete the new machine, and the next autoscaler would repeat the release.
     void released(const std::string& node, bool well);
     /// Gives up all pending releases, because the members of a restored cluster may lack what these nodes handed over.
     void keep_all();
@@ -59,9 +60,12 @@ public:
 
 private:
     struct Release {
+        enum class State { running, failed, done };
         Place where;
         std::int64_t since = 0;
-        bool has_failed = false;
+        State state = State::running;
+
+        bool has_failed() const { return state == State::failed; }
     };
 
     Record record_;

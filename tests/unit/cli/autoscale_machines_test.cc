@@ -120,6 +120,7 @@ TEST(AutoscaleMachines, MachinesOfRemovedNodesCountTowardsMaxNodes) {
     ASSERT_EQ(steps.size(), 3u) << sentences(steps);
     EXPECT_EQ(steps[0].sentence + steps[1].sentence, "east-4 has left the clustereast-5 has left the cluster");
     EXPECT_EQ(steps[2].nodes.front(), "east-6");
+    for (const char* name : {"east-4", "east-5"}) scale.returned(name, true, 0);
     (void)scale.added("east-6", true, "", 5);
     east.add("east-6", false).member = true;
     east.seen.advice[0].waiting.clear();

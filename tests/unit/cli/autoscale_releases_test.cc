@@ -48,6 +48,24 @@ TEST(AutoscaleReleases, RetriesAndReportsAFailedReleaseEvenIfTheNodeHasStopped) 
     EXPECT_TRUE(scale.troubles(east.seen, 7200).empty());
 }
 
+TEST(AutoscaleReleases, ReusesANameOnlyAfterItsRemoveCommandHasSucceeded) {
+    for (const bool has_ended : {false, true}) {
+        const Rules rules{.most = 5, .adds = true, .returns = true};
+        East east(4);
+        east.seen.nodes[3].member = false;
+        east.seen.nodes[3].epoch = east.seen.epoch = 2;
+        east.set_advice("steady", 3, 3);
+        Autoscale scale(rules), successor(rules);
+        ASSERT_EQ(scale.next(east.seen, 0).at(0).kind, Kind::remove);
+        if (has_ended) scale.returned("east-4", true, 5);
+        east.seen.nodes[3].state = "down";
+        successor.recall(memory_of(memory_text(scale.memory(), 0, 1000), 0, 1000));
+        EXPECT_EQ(sentences(successor.next(east.seen, 15)), has_ended ? "" : "east-4 has left the cluster\n");
+        east.set_advice("short", 3, 4);
+        EXPECT_EQ(scale.next(east.seen, 60).at(0).nodes.front(), has_ended ? "east-4" : "east-5");
+    }
+}
+
 TEST(AutoscaleReleases, ReleasesANodeThatDiedWhileNoAutoscalerRanOnlyIfItHadFinishedLeaving) {
     const Rules rules{.most = 5, .adds = true, .returns = true};
     East east(5);

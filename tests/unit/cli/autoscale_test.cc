@@ -299,9 +299,7 @@ TEST(Autoscale, TheReplacementOfADeadNodeIsRequestedOnceAndThenAdded) {
     const std::vector<Step> steps = scale.next(east.seen, 45);
     ASSERT_EQ(steps.size(), 1u) << sentences(steps);
     EXPECT_EQ(steps[0].nodes, std::vector<std::string>{"east-5"});
-    EXPECT_EQ(steps[0].sentence,
-              "east-3 is down: replacing it with east-5. Release the machine of east-3 yourself, and never restart the "
-              "node with its old data directory");
+    EXPECT_EQ(steps[0].sentence, "east-3 is down: replacing it with east-5");
     scale.gave_up("east-3", 0);
     // The name east-3 is not reused. Its machine may still exist, in which case the add command would start no new
     // machine.
