@@ -189,9 +189,18 @@ private:
         const std::uint64_t half_file = setting("table_bytes") / 2;
         const auto large_entries = static_cast<std::uint64_t>(
             std::ranges::count_if(entries, [=](const auto& held) { return held.second.size() > half_file; }));
-        if (files > file_bytes / half_file + large_entries + 3 * tables_.size())
-            return broken("there are ", files, " SSTables for ", file_bytes, " bytes in ", tables_.size(), " tables");
+        // The engine does not merge a loaded file merely because it is small.
+        if (files > file_bytes / half_file + large_entries + plan_.loads + 3 * tables_.size())
+            return broken("there are ", files, " SSTables for ", file_bytes, " bytes in ", tables_.size(), " tables",
+                          describe_levels());
         return {};
+    }
+
+    std::string describe_levels() const {
+        std::string out;
+        for (const auto& [name, value] : engine_->stats().facts)
+            if (name.starts_with("level_")) out += kit::text(", ", name, " ", value);
+        return out;
     }
 
     const IdlePlan& plan_;

@@ -23,6 +23,7 @@ struct IdlePlan {
     std::optional<Duration> tombstone_grace;
     bool may_be_damaged = false;  ///< If the files then turn out to be damaged, nothing is checked.
     std::uint64_t seed = 0;
+    std::uint64_t loads = 0;  ///< The number of bulk loads that the node has committed.
 };
 
 /// Returns a complaint if the engine breaks a promise.

@@ -331,6 +331,7 @@ private:
     bool rotten_ = false;      ///< this disk
     bool has_bad_sector_ = false, fails_all_reads_ = false;
     std::uint64_t discarded_blocks_ = 0;
+    std::uint64_t committed_loads_ = 0;
     bool lost_power_ = false;  ///< at its last end
     Duration wall_offset_{0};
     WallTime wall_least_{0};     ///< in this life, under the planted bug

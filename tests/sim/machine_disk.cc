@@ -72,7 +72,7 @@ void Machine::check_idle_weeks(std::uint64_t seed) {
     const bool is_lsm = recipe_.engine == "lsm" && !is_outside(PluginKind::storage_engine, recipe_.engine);
     if (!is_lsm || recipe_.sabotage != Sabotage::none || joiner_ == nullptr) return;
     IdlePlan plan{*find_plugin(PluginKind::storage_engine, recipe_.engine), swarm_.engine_settings, *joiner_, *disk_,
-                  wall(), swarm_.limits.tombstone_grace, rotten_, seed};
+                  wall(), swarm_.limits.tombstone_grace, rotten_, seed, committed_loads_};
     if ((capabilities_of(PluginKind::conflict_resolver, recipe_.resolver) & per_key_counters) != 0)
         plan.tombstone_grace.reset();
     if (const auto complaint = idle_for_weeks(plan)) reports_.complain(*complaint);
