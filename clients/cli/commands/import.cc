@@ -73,9 +73,7 @@ private:
     std::int64_t before_ = 0;  ///< The records that earlier runs processed.
     std::size_t batch_max_ = batch_records;
     int acked_ = -1;
-    bool has_items_ = false;
-    std::int64_t expiries_ignored_ = 0;
-    Reason short_rows_;
+    import::Findings findings_;
     bool clean_ = true;  ///< No record has failed so far, so the saved progress may advance.
 };
 
@@ -88,9 +86,9 @@ Exit Run::go() {
     const bool complete = static_cast<bool>(moved) && clean_;
     if (complete) note_.remove();
     if (!complete && clean_) static_cast<void>(note_.save(state_));
-    const Account account{
-        wanted_, text_->format(), text_->reader().remark(), state_.tally, before_, restorer_.kept_as_text(), complete,
-        seen_,   has_items_,      expiries_ignored_,        short_rows_};
+    const Account account{wanted_,      text_->format(), text_->reader().remark(),
+                          state_.tally, before_,         restorer_.kept_as_text(),
+                          complete,     seen_,           findings_};
     return report(account, moved, progress_, session_);
 }
 
@@ -165,9 +163,7 @@ Result<Done> Run::load_progress() {
 /// Skips the records that are already stored. They are still parsed, so that repeated keys can be detected.
 Result<Done> Run::resume_from(const State& noted) {
     while (first_.kind != import::Found::Kind::end && first_.end_offset <= noted.offset) {
-        has_items_ = has_items_ || first_.is_item;
-        if (first_.ignores_expiry) ++expiries_ignored_;
-        if (first_.is_short) short_rows_.add(first_.line);
+        findings_.add(first_);
         if (first_.kind == import::Found::Kind::record) seen_.add(first_.record.key);
         first_ = text_->reader().next();
     }
@@ -243,8 +239,7 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
 /// Validates a record and adds it to the batch. If its key repeats, first waits for the earlier write of that key.
 Result<Done> Run::add(import::Found found) {
     const std::string place = "line " + std::to_string(found.line);
-    has_items_ = has_items_ || found.is_item;
-    if (found.is_short) short_rows_.add(found.line);
+    findings_.add(found);
     if (found.kind == import::Found::Kind::settings) return Done{};
     if (found.kind == import::Found::Kind::refused) {
         batch_.tally.refuse(found.refusal.reason,
@@ -265,7 +260,6 @@ Result<Done> Run::add(import::Found found) {
             ", so the table has a sort key: name it with a second --key-field, and import into an empty table");
     record.key.insert(0, wanted_.key_prefix);
     if (refuse_unsent(record, place)) return Done{};
-    if (found.ignores_expiry) ++expiries_ignored_;
     const bool slow = Restorer::is_for(record);
     bool twice = pipeline_.holds(record.key);
     for (const Record& other : batch_.records) twice = twice || other.key == record.key;
@@ -385,7 +379,7 @@ void add_import(Verb& ashlar) {
     verb.option("--acked", &asked.acked_file, "Append the key of each stored record to this file, in order")
         .offers(Offers::files);
     verb.option("--strict", &asked.strict,
-                "Exit with code 1 if any record is refused, and refuse every CSV row that has too few fields");
+                "Exit with code 1 if any record is refused, and refuse every CSV row that may be incomplete");
     verb.request_options(asked.options, Verb::Requests::write);
     verb.check([&](const Common&) {
         if (!fields.empty()) asked.key_field = fields.front();

@@ -22,7 +22,11 @@ bool has_failed(const Account& account) {
         if (reason.cause == "already_expired" && !account.wanted.expires_field.empty()) odd -= reason.count;
     const bool many = odd >= refused_least && odd * 100 > account.tally.records() * refused_percent;
     return !account.tally.failed.empty() || (refused > 0 && account.tally.stored == 0) || many ||
-           (odd > 0 && (account.wanted.strict || account.has_items));
+           (odd > 0 && (account.wanted.strict || account.findings.has_items));
+}
+
+boost::json::object json_rows(const Reason& rows) {
+    return {{"count", rows.count}, {"lines", boost::json::value_from(rows.lines)}};
 }
 
 void print_json(const Account& account, const Result<Done>& moved, const Progress& progress, Session& session) {
@@ -37,9 +41,9 @@ void print_json(const Account& account, const Result<Done>& moved, const Progres
     document["refused"] = json_reasons(account.tally.refused);
     document["failed"] = json_reasons(account.tally.failed);
     document["keys_repeated"] = account.seen.repeated();
-    document["expiries_ignored"] = account.expiries_ignored;
-    document["short_rows"] = {{"count", account.short_rows.count},
-                              {"lines", boost::json::value_from(account.short_rows.lines)}};
+    document["expiries_ignored"] = account.findings.expiries_ignored;
+    document["short_rows"] = json_rows(account.findings.short_rows);
+    document["possibly_cut_rows"] = json_rows(account.findings.possibly_cut_rows);
     document["seconds"] = progress.seconds();
     document["records_per_second"] = progress.per_second(account.tally.records() - account.before);
     if (!account.remark.empty()) document["remark"] = account.remark;
@@ -86,12 +90,19 @@ void print_text(const Account& account, const Progress& progress, Output& out) {
     print_reasons("refused ", tally.refused, Colour::yellow, out);
     print_reasons("failed  ", tally.failed, Colour::red, out);
     if (!account.remark.empty()) out.line(account.remark);
-    if (const Reason& rows = account.short_rows; rows.count > 0) {
+    if (const Reason& rows = account.findings.short_rows; rows.count > 0) {
         out.line(out.paint(Colour::yellow, grouped(rows.count) + (rows.count == 1 ? " row has" : " rows have") +
                                                " fewer fields than the header") +
                  ", " + line_list(rows) +
                  ". The missing fields were taken to be empty, as spreadsheets omit them. If such rows are damaged, "
                  "use --strict to refuse them");
+    }
+    if (const Reason& rows = account.findings.possibly_cut_rows; rows.count > 0) {
+        out.line(out.paint(Colour::yellow, grouped(rows.count) + (rows.count == 1 ? " row" : " rows") +
+                                               " may have been stored incompletely") +
+                 ", " + line_list(rows) +
+                 ". The refused line below such a row may be the rest of its last field. If so, put that field in "
+                 "quotes and import the file again, or use --strict to refuse such rows");
     }
     if (account.seen.repeated() > 0) {
         out.line(out.paint(Colour::yellow, (account.seen.full() ? "at least " : "") + grouped(account.seen.repeated()) +
@@ -101,8 +112,8 @@ void print_text(const Account& account, const Progress& progress, Output& out) {
                  (account.seen.repeats() == 1 ? "record" : "records") +
                  ". If a key has several parts, repeat --key-column or --key-field");
     }
-    if (account.expiries_ignored > 0) {
-        out.line(grouped(account.expiries_ignored) + (account.expiries_ignored == 1 ? " record" : " records") +
+    if (const std::int64_t ignored = account.findings.expiries_ignored; ignored > 0) {
+        out.line(grouped(ignored) + (ignored == 1 ? " record" : " records") +
                  " will never expire, because the TTL or expiry time is not a number or is out of range, as one in "
                  "milliseconds is");
     }
@@ -113,6 +124,13 @@ void print_text(const Account& account, const Progress& progress, Output& out) {
 }
 
 }  // namespace
+
+void Findings::add(const Found& found) {
+    has_items = has_items || found.is_item;
+    if (found.ignores_expiry) ++expiries_ignored;
+    if (found.is_short) short_rows.add(found.line);
+    if (found.may_be_cut) possibly_cut_rows.add(found.line);
+}
 
 Exit report(const Account& account, const Result<Done>& moved, const Progress& progress, Session& session) {
     if (session.json) {

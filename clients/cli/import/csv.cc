@@ -46,7 +46,7 @@ std::optional<std::string> CsvRows::find_header() {
     const std::string_view sample = lines_.ahead(sample_bytes);
     CsvLayout layout = csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0);
     if (!layout.flaw.empty()) return layout.flaw;
-    splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes);
+    splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes, columns_.is_strict);
     if (columns_.header_line == 0) lines_.take(layout.header_at);
     return std::nullopt;
 }
@@ -116,10 +116,10 @@ std::string CsvRows::remark() const {
         out += (out.empty() ? "" : "; ") + std::string("the header was read from line ") +
                std::to_string(header_line_) + " (use --header-line to choose another)";
     }
-    const auto mention = [&out](const Noted& rows, const char* what) {
+    const auto mention = [&out](const Reason& rows, const char* what) {
         if (rows.count == 0) return;
         out += (out.empty() ? "" : "; ") + std::string(what) + ": " + std::to_string(rows.count) +
-               ", the first on line " + std::to_string(rows.first_line);
+               ", the first on line " + std::to_string(rows.lines.front());
     };
     mention(repeated_headers_, "repetitions of the header that were skipped");
     if (splitter_->has_escapes())
@@ -141,13 +141,9 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     const auto beyond = fields.begin() + static_cast<std::ptrdiff_t>(std::min(fields.size(), names_.size()));
     const bool more = std::any_of(beyond, fields.end(), [](const std::string& field) { return !field.empty(); });
     if (fields.size() < names_.size() || more) {
-        const char* advice = fields.size() == 1
-                                 ? "; if it is the rest of the row above, that row is incomplete, and the field with "
-                                   "the line break needs quotes"
-                                 : "; see --header-line";
         return refuse("row with a different number of fields than the header",
                       std::to_string(fields.size()) + " instead of " + std::to_string(names_.size()) +
-                          " as in the header on line " + std::to_string(header_line_) + advice);
+                          " as in the header on line " + std::to_string(header_line_) + "; see --header-line");
     }
     if (!columns_.any_bytes && !std::all_of(fields.begin(), fields.end(), is_utf8)) {
         return refuse("not UTF-8: specify the file's encoding, for example --encoding windows-1252");
@@ -188,14 +184,18 @@ bool CsvRows::is_header(const std::vector<std::string>& fields) const {
 Found CsvRows::next() {
     auto piece = splitter_->next();
     for (; piece && is_header(piece->fields); piece = splitter_->next()) repeated_headers_.add(piece->line);
-    if (piece && piece->omits_empty_fields && !columns_.refuses_short_rows) piece->fields.resize(names_.size());
+    if (piece && piece->omits_empty_fields && !columns_.is_strict) piece->fields.resize(names_.size());
     Found out;
     if (piece && lines_.trouble().empty())
         out = piece->refusal ? refuse(piece->refusal->reason, piece->refusal->detail) : record_of(piece->fields);
+    if (out.kind == Found::Kind::record && piece->may_be_cut && columns_.is_strict)
+        out = refuse("row whose last field may continue on the next line",
+                     "put a field that has a line break in quotes, or correct the next line");
     if (out.kind == Found::Kind::record) {
         const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
         if (std::ranges::any_of(piece->fields, has_backslash)) with_backslashes_.add(piece->line);
         out.is_short = piece->omits_empty_fields;
+        out.may_be_cut = piece->may_be_cut;
     }
     out.line = piece ? piece->line : lines_.number();
     out.end_offset = lines_.offset();

@@ -12,6 +12,7 @@
 #include "import/lines.h"
 #include "import/more_fields.h"
 #include "import/record.h"
+#include "import/tally.h"
 
 namespace ashlar::cli::import {
 
@@ -22,7 +23,7 @@ struct CsvColumns {
     bool any_bytes = false;                ///< fields need not be UTF-8
     std::optional<bool> has_escapes = {};  ///< Whether a backslash is an escape character, if the user has said so.
     MoreFields more = {};
-    bool refuses_short_rows = false;
+    bool is_strict = false;  ///< Refuse every row that may be incomplete.
 };
 
 class CsvRows : public Reader {
@@ -35,12 +36,6 @@ public:
     std::string remark() const override;
 
 private:
-    /// Rows that the user should know about.
-    struct Noted {
-        std::uint64_t count = 0, first_line = 0;
-        void add(std::uint64_t line) { first_line = count++ == 0 ? line : first_line; }
-    };
-
     std::optional<std::string> find_header();
     std::optional<std::string> take_names(const std::vector<std::string>& names);
     bool is_header(const std::vector<std::string>& fields) const;
@@ -54,7 +49,7 @@ private:
     std::vector<std::size_t> more_keys_at_;
     std::optional<std::size_t> value_at_, expires_at_;
     std::optional<CsvSplitter> splitter_;
-    Noted with_backslashes_, repeated_headers_;
+    Reason with_backslashes_, repeated_headers_;
     bool key_chosen_ = false;  ///< by the user, or by its name
 };
 

@@ -164,6 +164,12 @@ CsvLayout choose(std::vector<Reading> readings) {
     return readings[0].layout;
 }
 
+/// Returns why the first row may not be the header, or an empty string. `fit` compares the other rows with it.
+const char* doubt_about_header(const std::vector<SampleRow>& rows, const Fit& fit, bool may_have_title) {
+    if (!fit.mostly() && !fit.loosely() && is_table(rows)) return header_doubt;
+    return may_have_title ? title_doubt : "";
+}
+
 /// Recognises a first line such as "sep=;", with which spreadsheets declare the delimiter.
 bool read_separator_line(std::string_view sample, CsvLayout& out) {
     std::string_view line = line_at(sample);
@@ -219,8 +225,7 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
         }
         if (rows[0].fields.size() > 1 && (fit.mostly() || fit.delimited * 2 > fit.rows)) {
             const bool title = !at_header && may_be_title(blanks ? rows_of(sample, whole, candidate, false) : rows);
-            const char* flaw = title ? title_doubt : "";
-            if (!at_header && !fit.mostly() && !fit.loosely() && is_table(rows)) flaw = header_doubt;
+            const char* flaw = at_header ? "" : doubt_about_header(rows, fit, title);
             (fit.mostly() ? plain : ragged).push_back({{candidate, rows[0].at, blanks, flaw}, 0, fit.wholly()});
         }
         if (const std::size_t at = at_header ? 0 : below_title(rows); at > 0)

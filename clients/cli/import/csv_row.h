@@ -25,6 +25,8 @@ public:
     /// Whether a closing quote was followed by something other than a delimiter.
     bool broken() const { return at_ == At::broken; }
     bool is_complete() const { return !open() && !broken(); }
+    /// Whether the last field ends with a closing quote, so that the next line cannot belong to it.
+    bool ends_in_quotes() const { return at_ == At::closed; }
     /// Whether an unquoted field contains this character, and it was no part of an escape.
     bool has_unquoted_quote() const { return has_unquoted_quote_; }
     bool has_unquoted_backslash() const { return has_unquoted_backslash_; }

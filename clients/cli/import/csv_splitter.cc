@@ -1,6 +1,7 @@
 #include "import/csv_splitter.h"
 
 #include <algorithm>
+#include <cctype>
 
 namespace ashlar::cli::import {
 namespace {
@@ -15,6 +16,17 @@ constexpr std::size_t lone_row_distance = 100;
 
 constexpr const char* escape_advice =
     "use --escape backslash if a backslash escapes a quote in this file, or --escape none if it does not";
+
+/// Whether the first fields of two rows look like values of one column, such as two IDs or dates. That is so if they
+/// contain digits, and differ only in decimal or hexadecimal digits.
+bool begin_alike(const CsvRow& one, const CsvRow& other) {
+    std::string forms[] = {one.fields().front(), other.fields().front()};
+    for (std::string& form : forms) {
+        if (form.find_first_of("0123456789") == std::string::npos) return false;
+        std::erase_if(form, [](unsigned char c) { return std::isxdigit(c) != 0; });
+    }
+    return forms[0] == forms[1];
+}
 
 }  // namespace
 
@@ -73,18 +85,24 @@ bool CsvSplitter::is_too_wide(const CsvRow& row) const {
     return columns_ > 0 && row.filled_fields() > columns_;
 }
 
+bool CsvSplitter::is_blank(const CsvRow& row) const {
+    return row.filled_fields() == 0 ||
+           (columns_ > 1 && row.fields().size() == 1 && row.fields()[0].find_first_not_of(" \t") == std::string::npos);
+}
+
 /// A row of one field does not count, because it is more likely a remark below the table.
 bool CsvSplitter::is_short(const CsvRow& row) const {
     return row.is_complete() && row.fields().size() > 1 && row.fields().size() < columns_;
 }
 
 /// A line break in an unquoted field splits a row into short ones. Returns the size of the lines from `at` on that
-/// supply exactly the fields that `beginning` lacks, or 0 if there are none or if another short row follows them.
+/// supply exactly the fields that `beginning` lacks. It is 0 if there are none, if one of them begins as a row does, or
+/// if another short row follows them.
 std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t at) {
     std::size_t fields = beginning.fields().size(), bytes = 0;
     while (fields < columns_ && bytes < broken_row_bytes_max) {
         const Span part = parse(at + bytes, assumed_escapes());
-        if (part.bytes == 0 || !part.row.is_complete()) return 0;
+        if (part.bytes == 0 || !part.row.is_complete() || begin_alike(beginning, part.row)) return 0;
         fields += part.row.fields().size() - 1;
         bytes += part.bytes;
     }
@@ -93,20 +111,39 @@ std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t 
 
 /// Judges the short row that ends `at` bytes ahead. Programs that omit empty last fields do so in many rows, so a
 /// single short row among many whole ones is probably damaged. The parts of a split row are no evidence of such a
-/// program.
-bool CsvSplitter::stands_alone(std::size_t at) {
-    if (met_short_row_ && whole_rows_ < lone_row_distance) return false;
+/// program. Returns nothing if the row is accepted, and otherwise the size of the following lines that belong to it.
+std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row, std::size_t at) {
+    if (met_short_row_ && whole_rows_ < lone_row_distance) return std::nullopt;
+    const std::size_t own_rest = rest_of_split_row(short_row, at);
+    at += own_rest;
     std::size_t following = 0;
     for (; following < lone_row_distance && at < lines_.peek_bytes_max(); ++following) {
         const Span span = parse(at, assumed_escapes());
         if (span.bytes == 0) break;
         at += span.row.is_complete() ? span.bytes : span.first_line_bytes;
         if (!is_short(span.row)) continue;
+        // A run of short rows is taken for the style of the file, even if its last rows add up to a whole one.
         const std::size_t rest = following == 0 ? 0 : rest_of_split_row(span.row, at);
-        if (rest == 0) return false;
+        if (rest == 0) return std::nullopt;
         at += rest;
     }
-    return whole_rows_ + following >= lone_row_distance;
+    return whole_rows_ + following >= lone_row_distance ? std::optional(own_rest) : std::nullopt;
+}
+
+/// Whether the next line with any content will be refused for having too few fields. A line break in an unquoted last
+/// field leaves such a line after a row that looks complete.
+bool CsvSplitter::precedes_fragment() {
+    for (std::size_t at = 0; at < broken_row_bytes_max;) {
+        // Counting delimiters saves parsing each whole row twice.
+        const std::string_view line = lines_.peek_line(at);
+        if (line.empty() || static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1 >= columns_) break;
+        const Span next = parse(at, assumed_escapes());
+        at += next.bytes;
+        if (!next.row.is_complete()) break;
+        if (is_blank(next.row)) continue;
+        return next.row.fields().size() == 1 || (is_short(next.row) && (is_strict_ || rest_if_damaged(next.row, at)));
+    }
+    return false;
 }
 
 bool CsvSplitter::fits(const CsvRow& row) const {
@@ -188,13 +225,11 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     if (columns_ == 0 && span.row.has_unquoted_return())
         out.refusal = {"it contains a carriage return, so the file seems to have mixed line ends", ""};
     if (out.refusal) return out;
-    const bool is_blank = columns_ > 1 && span.row.fields().size() == 1 &&
-                          span.row.fields()[0].find_first_not_of(" \t") == std::string::npos;
-    if (is_blank || span.row.filled_fields() == 0) return std::nullopt;
+    if (is_blank(span.row)) return std::nullopt;
     if (!is_short(span.row)) {
         ++whole_rows_;
-    } else if (const std::size_t rest = rest_of_split_row(span.row, 0); stands_alone(rest)) {
-        doubtful_end_ = lines_.offset() + rest;
+    } else if (const auto rest = rest_if_damaged(span.row, 0)) {
+        doubtful_end_ = lines_.offset() + *rest;
         out.refusal = {"row with fewer fields than all rows around it",
                        "put a field that has a line break in quotes, or add the delimiters of empty last fields"};
         return out;
@@ -202,6 +237,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
         out.omits_empty_fields = met_short_row_ = true;
         whole_rows_ = 0;
     }
+    out.may_be_cut = !span.row.ends_in_quotes() && precedes_fragment();
     out.fields = std::move(span.row).fields();
     return out;
 }

@@ -196,6 +196,20 @@ TEST(Csv, AShortRowIsRefusedIfItStandsAloneAmongManyWholeOnes) {
     EXPECT_EQ(count_refused(10, {5}), 0);
 }
 
+TEST(Csv, ShortRowsThatBeginWithAnIdAreNoPartsOfASplitRow) {
+    const std::pair<const char*, const char*> forms[] = {{"", ""}, {"ORD-", "/x"}, {"fe-", "a"}};
+    for (const auto& [before, after] : forms) {
+        std::string text = "id,name,note\n";
+        Texts expected;
+        for (int i = 0; i < 300; ++i) {
+            const std::string key = before + std::to_string(i) + after;
+            text += key + (i % 10 == 3 || i % 10 == 4 ? ",Ann\n" : ",Ann,paid\n");
+            expected.push_back(key + "=Ann");
+        }
+        EXPECT_EQ(read_csv(text, {"id", "name"}), expected);
+    }
+}
+
 TEST(Csv, ARowOverTheBoundIsSkippedWhole) {
     const std::string long_text(40, 'x');
     EXPECT_EQ(read_csv("key,value\na,\"" + long_text + "\nb,2\n" + long_text + "\"\nc,3\n", {}, 64),

@@ -225,6 +225,12 @@ TEST(DamagedInput, EveryCsvRowIsReadExactlyOrRefusedWithItsLine) {
     }
 }
 
+/// Removes a delimiter, or everything from a delimiter on.
+std::string damaged_short_row(std::mt19937& chance, std::string row) {
+    const std::size_t delimiter = row.find(',', chance() % row.rfind(','));
+    return row.erase(delimiter, chance() % 2 == 0 ? 1 : row.size());
+}
+
 TEST(DamagedInput, ACsvRowThatHasLostADelimiterOrItsEndIsRefused) {
     for (unsigned seed = 0; seed < damaged_input_seeds && !HasFailure(); ++seed) {
         std::mt19937 chance(seed);
@@ -233,16 +239,16 @@ TEST(DamagedInput, ACsvRowThatHasLostADelimiterOrItsEndIsRefused) {
         DamagedFile file{"id,text,n,unit\n", {}};
         for (int i = 0, last_damaged = -200; i < 400; ++i) {
             const std::string key = "k" + std::to_string(i);
-            std::string row = key + ",tea,7,cups";
+            std::string row = key + ",tea,7,\"cups\"";  // A quoted last field cannot continue in a damaged row.
             const bool is_damaged = i - last_damaged > (is_strict ? 1 : 101) && chance() % 20 == 0;
             if (is_damaged) last_damaged = i;
-            if (is_damaged) row.erase(row.find(',', chance() % row.rfind(',')), chance() % 2 == 0 ? 1 : row.size());
+            if (is_damaged) row = damaged_short_row(chance, key + ",tea,7,cups");
             file.add({key, "tea", is_damaged}, row);
             file.text += "\n";
         }
         SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
         Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
-        CsvRows reader(lines, {.key = "id", .value = "text", .refuses_short_rows = is_strict});
+        CsvRows reader(lines, {.key = "id", .value = "text", .is_strict = is_strict});
         ASSERT_EQ(reader.open(), std::nullopt);
         expect_accounted_for(file, reader, true, true);
     }
@@ -267,6 +273,37 @@ TEST(DamagedInput, ACsvRowThatALineBreakHasSplitIsRefused) {
     }
 }
 
+TEST(DamagedInput, ACsvRowWithALineBreakInItsLastFieldIsListedOrWithStrictRefused) {
+    for (unsigned seed = 0; seed < damaged_input_seeds && !HasFailure(); ++seed) {
+        std::mt19937 chance(seed);
+        const bool is_strict = seed % 2 == 0;
+        std::vector<std::string> texts{"green\ntea", "green\r\n\r\ntea", "green\nor\nblack", "\n12", "a\n \nb"};
+        // Without --strict, a line with several fields may be a row that omits its empty last fields.
+        if (is_strict) texts.emplace_back("green\ntea, hot");
+        DamagedFile file{"id,n,text\n", {}};
+        std::set<std::uint64_t> cut_lines, listed;
+        for (std::uint64_t rows = 1 + chance() % 200; rows > 0; --rows) {
+            const bool is_damaged = chance() % 10 == 0;
+            if (is_damaged) cut_lines.insert(file.line());
+            const std::string key = std::to_string(rows), text = is_damaged ? one_of(chance, texts) : "tea";
+            file.add({key, text, is_damaged}, key + ",7," + text);
+            file.text += "\n";
+        }
+        SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
+        Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
+        CsvRows reader(lines,
+                       {.key = "id", .value = "text", .delimiter = ',', .header_line = 1, .is_strict = is_strict});
+        ASSERT_EQ(reader.open(), std::nullopt);
+        if (is_strict) {
+            expect_accounted_for(file, reader, true, false);
+            continue;
+        }
+        for (Found found; (found = reader.next()).kind != Found::Kind::end;)
+            if (found.may_be_cut) listed.insert(found.line);
+        EXPECT_EQ(listed, cut_lines);
+    }
+}
+
 TEST(DamagedInput, EveryShortCsvRowIsRefusedOrMarkedInAFileOfAnySize) {
     for (unsigned seed = 0; seed < damaged_input_seeds && !HasFailure(); ++seed) {
         std::mt19937 chance(seed);
@@ -276,7 +313,7 @@ TEST(DamagedInput, EveryShortCsvRowIsRefusedOrMarkedInAFileOfAnySize) {
         for (std::uint64_t line = 2; line <= last_line; ++line) {
             std::string row = "k,tea,7,cups";
             if (chance() % rarity == 0) {
-                row.erase(row.find(',', chance() % row.rfind(',')), chance() % 2 == 0 ? 1 : row.size());
+                row = damaged_short_row(chance, row);
                 short_lines.insert(line);
             }
             text += row + "\n";
