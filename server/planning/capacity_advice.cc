@@ -302,7 +302,7 @@ private:
         out_.resource = need_.scarcest(lack.load);
         const std::string when = is_removal_harmful()       ? " since the last removal"
                                  : is_by_traffic(lack.load) ? ", averaged over " + time_text(averaged_for_)
-                                                            : " for " + time_text(lack.lasted);
+                                                            : " for at least " + time_text(lack.lasted);
         return kit::text("scale up from ", have_, " to ", nodes_text(lack.wanted), ": ", cause(lack.load), when);
     }
 

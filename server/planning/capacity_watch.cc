@@ -51,6 +51,12 @@ bool CapacityWatch::has_datacentres() const {
     return needs && std::ranges::any_of(*needs, [](const Need& need) { return !need.datacentre.empty(); });
 }
 
+/// Takes a sample as soon as a rebalancing begins, because it may end before the next regular one. The history would
+/// then miss a removal that an operator has cancelled at once, and the advice would repeat it without any wait.
+void CapacityWatch::decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) {
+    if (now.move.any() && !before.move.any()) look_at_ = turn.now.steady;
+}
+
 void CapacityWatch::pump(const port::Turn& turn) {
     if (turn.now.steady < look_at_) return;
     if (turn.now.steady - noted_at_ >= note_.lasts) note_.sentences.clear();

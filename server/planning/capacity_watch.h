@@ -27,6 +27,7 @@ public:
                   Log& log)
         : changes_(changes), members_(members), replicators_(replicators), log_(log), names_(changes, members) {}
 
+    void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) override;
     void pump(const port::Turn& turn) override;
     Instant due() const override { return look_at_; }
     /// Returns the advice for each data centre, or an empty list before the cluster has a ring. It never advises

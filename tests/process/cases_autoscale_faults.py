@@ -1,9 +1,10 @@
-"""The capacity advice and the autoscaler while a node runs but cannot do its work."""
+"""The capacity advice and the autoscaler while an operator intervenes, or a node runs but cannot do its work."""
 
 import os
 import pathlib
 import shutil
 import subprocess
+import time
 import unittest
 
 from cases_disk import fill_up, mount, unmount
@@ -11,6 +12,32 @@ from client import PutRequest
 from cluster import QUICK, Cluster
 from harness import BUILD, Cli, Workspace, clean_environment, command_of, wait_until
 from network import Network
+
+
+class OperatorsWork(unittest.TestCase):
+    long = True
+
+    def test_a_removal_that_is_cancelled_at_once_is_advised_again_only_after_the_whole_wait(self):
+        workspace = self.enterContext(Workspace())
+        cluster = Cluster(workspace, 4, **QUICK)
+        cluster.start()
+        cli = Cli(cluster.daemons[0])
+
+        def is_advised(wait):
+            _, document = cli.json("cluster", "advice", "--scale-down-after", wait, "--target-load", "100", "--target-disk", "95")
+            return [one["state"] for one in document.get("advice", [])] == ["ample"]
+
+        def longest_wait_that_is_over():
+            return max((seconds for seconds in (5, 10, 20) if is_advised(f"{seconds}s")), default=0)
+
+        wait_until("the advice to remove a node", lambda: longest_wait_that_is_over() == 20)
+        plan = cli.json("cluster", "plan", "--leave", "n4")[1]["plan"]
+        began = time.monotonic()
+        with cluster.daemons[3].paused():  # This keeps the removal from finishing.
+            for words in ("commit", plan), ("cancel",):
+                self.assertEqual(cli("cluster", *words).returncode, 0, words)
+        over = wait_until("the same advice", longest_wait_that_is_over)
+        self.assertLessEqual(over, time.monotonic() - began)
 
 
 class ImpairedNodes(unittest.TestCase):

@@ -66,6 +66,11 @@ void tell_members(const Session& session, const Seen& seen, const thrift::Change
     }
 }
 
+/// Returns the name by which the autoscaler knows a node. Several nodes on one machine have the machine's name.
+const std::string& unit_name(const thrift::NodeStanding& node) {
+    return node.machine.empty() ? node.name : node.machine;
+}
+
 /// Returns the value of Seen::attended, given its value at the last poll. A node that does not respond keeps its former
 /// state until it is down, because a backup survives a short pause.
 std::set<std::string> find_attended(const Session& session, const std::vector<thrift::NodeStanding>& nodes,
@@ -79,7 +84,7 @@ std::set<std::string> find_attended(const Session& session, const std::vector<th
         Connection<thrift::AshlarAdminClient> link(*route);
         link.take_waiting();
         const auto status = link.ask(Repeat::never, &thrift::AshlarAdminClient::status, request);
-        const std::string& name = node.machine.empty() ? node.name : node.machine;
+        const std::string& name = unit_name(node);
         if (status ? status->node == node.node && is_attended(*status) : before.contains(name)) out.insert(name);
     }
     return out;
@@ -88,7 +93,7 @@ std::set<std::string> find_attended(const Session& session, const std::vector<th
 std::string find_only_contact(const Session& session, const Seen& seen) {
     const auto node = std::ranges::find(seen.nodes, seen.responder, &thrift::NodeStanding::name);
     if (node == seen.nodes.end() || each_node(session.admin_route.endpoints).size() > 1) return {};
-    return node->machine.empty() ? node->name : node->machine;
+    return unit_name(*node);
 }
 
 Result<thrift::ChangeRingResponse> change(Session& session, const thrift::ChangeRingRequest& asked) {
@@ -299,6 +304,7 @@ void Operator::change_members(const Step& step) {
         return next_.refused(step.datacentre, sentence);
     }
     next_.agreed(planned->epoch);
+    last_logged_.clear();  // If an operator cancels the plan, the same step may follow later.
     if (leaves)
         for (const std::string& name : step.nodes) next_.leaves(name);
     if (step.dead.empty()) return;

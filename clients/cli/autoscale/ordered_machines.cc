@@ -94,7 +94,7 @@ std::string OrderedMachines::fail(const Orders::Order& order, std::string why, s
     rack.why = std::move(why);
     rack.is_hopeless = rack.is_hopeless || rack.tries >= tries_most || now - order.since >= slow_try_s;
     const std::string tried = " (attempt " + std::to_string(rack.tries) + " in rack " + order.where.second + "): ";
-    const std::string again = "retrying this rack in " + time_text(pause_after(rack.tries));
+    const std::string again = "retrying this rack within " + time_text(pause_after(rack.tries));
     return tried + (rack.is_hopeless ? "trying other racks first, otherwise " + again : again);
 }
 

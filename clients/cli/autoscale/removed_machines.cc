@@ -97,7 +97,7 @@ void RemovedMachines::released(const std::string& node, bool well) {
 
 void RemovedMachines::keep_all() {
     record_ = {};
-    std::erase_if(releases_, [](const auto& one) { return one.second.has_failed(); });
+    std::erase_if(releases_, [](const auto& one) { return one.second.state != Release::State::done; });
 }
 
 std::set<std::string> RemovedMachines::reserved_names() const {

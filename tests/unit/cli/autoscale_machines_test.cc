@@ -41,7 +41,7 @@ TEST(AutoscaleMachines, AFailedAddCommandIsRetriedWithTheSameNodeNameAndBackoff)
         EXPECT_EQ(steps[0].kind, Kind::add);
         EXPECT_EQ(steps[0].nodes.front(), "east-4");
         const std::string said = scale.added("east-4", false, "with exit code 3 after 12 s", now).sentence;
-        EXPECT_NE(said.find("retrying this rack in " + time_text(pause)), std::string::npos) << said;
+        EXPECT_NE(said.find("retrying this rack within " + time_text(pause)), std::string::npos) << said;
         for (const Step& step : scale.next(east.seen, now + pause - 1)) EXPECT_EQ(step.kind, Kind::none);
         now += pause;
     }
@@ -69,7 +69,7 @@ TEST(AutoscaleMachines, ReportsANodeThatNeverAppearsAfterASuccessfulAddCommand) 
     ASSERT_FALSE(steps.empty());
     EXPECT_EQ(steps[0].sentence,
               "east-4 is still not waiting to join 15 min after its add command (attempt 1 in rack r1): trying other "
-              "racks first, otherwise retrying this rack in 1 min. Check that machine's log, then stop it");
+              "racks first, otherwise retrying this rack within 1 min. Check that machine's log, then stop it");
 }
 
 TEST(AutoscaleMachines, AWaitingNodeIsAddedEvenIfTheRequestForAnotherMachineFails) {

@@ -66,6 +66,24 @@ TEST(AutoscaleReleases, ReusesANameOnlyAfterItsRemoveCommandHasSucceeded) {
     }
 }
 
+TEST(AutoscaleReleases, GivesUpAnUnfinishedReleaseAfterARestore) {
+    for (const bool has_failed : {false, true}) {
+        East east(4);
+        for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = east.seen.epoch = 9;
+        east.seen.nodes[3].member = false;
+        east.set_advice("steady", 3, 3);
+        Autoscale scale({.most = 5, .adds = true, .returns = true});
+        ASSERT_EQ(scale.next(east.seen, 0).at(0).kind, Kind::remove);
+        if (has_failed) scale.returned("east-4", false, 5);
+        east.seen.nodes.pop_back();
+        for (thrift::NodeStanding& node : east.seen.nodes) node.epoch = east.seen.epoch = 2;
+        for (const std::int64_t now : {15, 30}) (void)scale.next(east.seen, now);
+        EXPECT_EQ(scale.memory().removed.unreleased.size(), 1u);
+        (void)scale.next(east.seen, 90);
+        EXPECT_TRUE(scale.memory().removed.unreleased.empty());
+    }
+}
+
 TEST(AutoscaleReleases, ReleasesANodeThatDiedWhileNoAutoscalerRanOnlyIfItHadFinishedLeaving) {
     const Rules rules{.most = 5, .adds = true, .returns = true};
     East east(5);
