@@ -40,6 +40,20 @@ class Serving(Mixed):
         self.serves(self.cluster(OLD, NEW, NEW, OLD, dcs=2, replicator__use="datacentre_aware"),
                     RequestOptions(consistency=Consistency(level=constants.LEVEL_EACH_QUORUM)))
 
+    def test_the_cli_does_not_let_an_old_node_delete_the_copies_in_an_omitted_data_centre(self):
+        cluster = self.cluster(OLD, NEW, NEW, OLD, dcs=2, replicator__use="datacentre_aware")
+        old = Cli(cluster.daemons[0])
+        for table, replicas in ("listed", "dc1=2,dc2=2"), ("plain", "2"):
+            self.create(cluster, table, "--replicas", replicas)
+            before = old.json("table", "describe", table)[1]["copies_wanted"]
+            for slip in "dc1=2", "dc1=2,DC2=2", "dc1=2,dc2=0":
+                for more in [], ["--force"]:
+                    refused = old("table", "alter", table, "--replicas", slip, *more)
+                    self.assertEqual(refused.returncode, 1, (table, slip))
+                    self.assertIn(b"lose all its copies in dc2", refused.stderr)
+            self.assertEqual(old.json("table", "describe", table)[1]["copies_wanted"], before)
+        self.assertEqual(old("table", "alter", "listed", "--replicas", "dc1=2,dc2=1").returncode, 0)
+
 
 class ClientTokens(Mixed):
     """A client may pass a causal context, page token or request ID from one node to any other."""

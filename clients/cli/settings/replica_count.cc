@@ -1,8 +1,11 @@
 #include "settings/replica_count.h"
 
 #include <algorithm>
+#include <set>
 
+#include "kit/joined.h"
 #include "kit/released_plugins.h"
+#include "kit/setting_text.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli {
@@ -63,6 +66,35 @@ std::string text_of(const std::vector<Copies>& copies) {
         out += std::to_string(some.wanted);
     }
     return out;
+}
+
+Result<Done> protect_omitted_datacentres(Session& session, const TableChange& change) {
+    kit::TableSettings asked = kit::unsaid_table();
+    if (change.create || !change.settings.contains("replicas")) return Done{};
+    (void)kit::apply_texts(kit::table_settings, {{"replicas", change.settings.at("replicas")}}, asked);
+    if (asked.replication.per_datacentre.empty()) return Done{};
+    const auto status = session.admin.ask(Repeat::elsewhere, &Client::status);
+    if (!status) return status.failure();
+    if (!status->version.starts_with("0.")) return Done{};
+    const auto described = session.admin.ask(Repeat::never, &Client::describe_tables);
+    if (!described) return described.failure();
+    const auto table = std::ranges::find(described->tables, change.name, &thrift::TableDescription::name);
+    if (table == described->tables.end()) return Done{};
+
+    std::set<std::string> omitted;
+    for (const thrift::RingMember& member : status->members) {
+        const bool is_listed =
+            std::ranges::contains(table->per_datacentre, member.datacentre, &thrift::ReplicationEntry::datacentre);
+        if (member.capacity > 0 && (is_listed || table->per_datacentre.empty())) omitted.insert(member.datacentre);
+    }
+    for (const auto& [datacentre, replicas] : asked.replication.per_datacentre)
+        if (replicas > 0) omitted.erase(datacentre);
+    if (omitted.empty()) return Done{};
+    return failed(kit::text("table '", change.name, "' was not changed, because it would lose all its copies in ",
+                            kit::joined(omitted),
+                            ". Give a replica count for every data centre that has copies. To "
+                            "delete them with a count of 0, use a node of 1.0.0 or later: ",
+                            status->name, " runs ", status->version));
 }
 
 }  // namespace ashlar::cli

@@ -1,6 +1,6 @@
-// How many replicas of a key a table asks for, and how many the ring has nodes for.
+// Compares the replicas that a table asks for with those that the ring has nodes for.
 //
-// A table may ask for more than there are: it gets them when nodes join. Pure, except for nodes_of().
+// A table may ask for more than there are, and gets them when nodes join.
 #pragma once
 
 #include <map>
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "connection/session.h"
+#include "settings/calls.h"
 
 namespace ashlar::cli {
 
@@ -30,5 +31,9 @@ struct Copies {
 std::vector<Copies> copies_of(const thrift::TableDescription& table, const std::optional<RingNodes>& nodes);
 /// "3", "3 of 4", "dc1=3,dc2=2 of 3"
 std::string text_of(const std::vector<Copies>& copies);
+
+/// Refuses a list of replica counts that omits a data centre in which the table has copies, if the node is older than
+/// 1.0.0 and would delete them. Later nodes refuse such a list themselves.
+Result<Done> protect_omitted_datacentres(Session& session, const TableChange& change);
 
 }  // namespace ashlar::cli
