@@ -124,7 +124,7 @@ def xxhash():
 class Ring(WholeCluster):
     def test_the_map_of_the_client_authors_guide_finds_the_owners_in_their_order(self):
         sys.modules.setdefault("xxhash", xxhash())
-        guide = python_example("docs/client_author.md", "class Map")
+        guide = python_example("docs/internals/clients.md", "class Map")
         with self.cluster.store(0) as store, self.cluster.operator(0) as operator:
             ring = guide["Map"](store.ring(RingRequest()))
             names = {node["clients"]: node["name"] for node in self.cluster.layout["nodes"]}

@@ -43,9 +43,10 @@ def peak_mebibytes(node):
 
 class Figures(unittest.TestCase):
     CLUSTERED = ("cluster.initial_size=3", "cluster.seeds=127.0.0.1:7314")
+    PAGE = "docs/internals/operating-limits.md"
 
     def test_the_table_of_the_manual_is_the_plan_of_a_node_in_a_cluster(self):
-        table = re.search(r"^\| Pool \|.*\n.*\n(\|.*\n)+", manual.page("docs/memory.md"), re.M)[0]
+        table = re.search(r"^\| Pool \|.*\n.*\n(\|.*\n)+", manual.page(self.PAGE, "The pools"), re.M)[0]
         header, _, *rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in table.splitlines()]
         columns = [(at, size) for at, size in enumerate(header) if re.fullmatch(r"\d+ [MG]iB", size)]
         self.assertGreater(len(columns), 1)
@@ -60,7 +61,7 @@ class Figures(unittest.TestCase):
 
     def test_the_manual_names_the_pools_that_other_settings_add(self):
         plan = printed_plan("threads.io=1", "security.mode=both", "security.bundle=/none.pem")
-        text = manual.page("docs/memory.md")
+        text = manual.page(self.PAGE, "The pools")
         self.assertIn("TLS connections", plan)
         self.assertEqual([name for name in plan if name != "Available" and "| %s |" % name not in text], [])
 

@@ -5,7 +5,7 @@
 namespace ashlar::sim {
 namespace {
 
-// docs/client_author.md, "CRDT operations".
+// docs/internals/clients.md, "Encoding CRDT operations".
 constexpr View mark = "\xcd" "crdt\x01";
 constexpr std::uint8_t increment = 1;
 constexpr std::uint8_t add = 2;

@@ -1,4 +1,4 @@
-// Finds the replica of each benchmark key from the ring, as a client library does (docs/client_author.md).
+// Finds the replica of each benchmark key from the ring, as a client library does (docs/internals/clients.md).
 #pragma once
 
 #include <cstdint>
