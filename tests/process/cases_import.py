@@ -400,7 +400,7 @@ class Files(OneNode):
             self.assertAlmostEqual(entry["expires_us"] / 1e6, time.time() + ttls[key], delta=600)
 
     def test_the_report_lists_the_short_rows_that_were_completed_and_strict_refuses_them(self):
-        path = self.workspace.file("short.csv", 'id,name,note\n1,Ann,"paid"\n2,Bob\n3,Eve\n4,Joe,"due"\n5,Sue\n')
+        path = self.workspace.file("short.csv", "id,name,note\n1,Ann,paid\n2,Bob\n3,Eve\n4,Joe,due\n5,Sue\n")
         code, report = self.cli.json("import", path, "-t", "short", "--create-table")
         self.assertEqual((code, report["stored"], report["short_rows"]), (0, 5, {"count": 3, "lines": [3, 4, 6]}))
         self.assertEqual(self.cli("get", "2", "-t", "short").stdout, b'{"id":"2","name":"Bob","note":""}')
@@ -415,7 +415,7 @@ class Files(OneNode):
         self.assertEqual(set(self.exported("cut")), {"2", "3"})
         code, report = self.cli.json("import", path, "-t", "cut")
         self.assertEqual((code, report["stored"], report["possibly_cut_rows"]), (0, 3, {"count": 1, "lines": [2]}))
-        self.assertIn(b"1 row may have been stored incompletely, on line 2", self.cli("import", path, "-t", "cut").stdout)
+        self.assertIn(b"1 row may be incomplete, on line 2", self.cli("import", path, "-t", "cut").stdout)
 
     def test_the_report_lists_the_line_of_every_refused_record_and_their_number_decides_the_exit_code(self):
         forms = {"csv": ("id,text\n", "k%d,tea", 'k%d,"a, \\"b\\""'), "json": ("\n", '     {"id":"k%d"}', '{"id":"k%d","text":"a"b"}')}

@@ -18,7 +18,7 @@ struct Findings {
     bool has_items = false;             ///< The input is a DynamoDB export, of which nothing may be left behind.
     std::int64_t expiries_ignored = 0;  ///< Records that never expire, although the input gives them a TTL or a time.
     Reason short_rows;                  ///< CSV rows whose missing last fields were taken to be empty.
-    Reason possibly_cut_rows;           ///< CSV rows whose last field may continue on a line that was refused.
+    Reason possibly_cut_rows;           ///< CSV rows whose last field may continue on the next line.
 
     void add(const Found& found);
 };

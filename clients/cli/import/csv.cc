@@ -46,7 +46,7 @@ std::optional<std::string> CsvRows::find_header() {
     const std::string_view sample = lines_.ahead(sample_bytes);
     CsvLayout layout = csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0);
     if (!layout.flaw.empty()) return layout.flaw;
-    splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes, columns_.is_strict);
+    splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes);
     if (columns_.header_line == 0) lines_.take(layout.header_at);
     return std::nullopt;
 }
@@ -170,10 +170,9 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     return out;
 }
 
-/// Files that were concatenated repeat the header, and perhaps a byte order mark or a line "sep=;" before it.
+/// Files that were concatenated repeat the header, perhaps with a byte order mark.
 bool CsvRows::is_header(const std::vector<std::string>& fields) const {
     const std::string mark(utf8_mark);
-    if (fields.size() == 2 && fields[1].empty() && (fields[0] == "sep=" || fields[0] == mark + "sep=")) return true;
     if (names_.size() < 2 || fields.size() < names_.size()) return false;
     for (std::size_t i = fields.size(); i-- > 1;)
         if (trimmed(fields[i]) != (i < names_.size() ? names_[i] : "")) return false;

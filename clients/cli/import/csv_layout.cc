@@ -223,7 +223,7 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
             titled.push_back({{candidate, rows[block].at, blanks, ""}, block, fit_of(rows, block).wholly()});
             continue;
         }
-        if (rows[0].fields.size() > 1 && (fit.mostly() || fit.delimited * 2 > fit.rows)) {
+        if (rows[0].fields.size() > 1 && (fit.mostly() || fit.fitting > 0 || fit.delimited * 2 > fit.rows)) {
             const bool title = !at_header && may_be_title(blanks ? rows_of(sample, whole, candidate, false) : rows);
             const char* flaw = at_header ? "" : doubt_about_header(rows, fit, title);
             (fit.mostly() ? plain : ragged).push_back({{candidate, rows[0].at, blanks, flaw}, 0, fit.wholly()});

@@ -1,7 +1,10 @@
 #include "import/csv_splitter.h"
 
 #include <algorithm>
+#include <bitset>
 #include <cctype>
+
+#include "import/decode.h"
 
 namespace ashlar::cli::import {
 namespace {
@@ -17,15 +20,19 @@ constexpr std::size_t lone_row_distance = 100;
 constexpr const char* escape_advice =
     "use --escape backslash if a backslash escapes a quote in this file, or --escape none if it does not";
 
-/// Whether the first fields of two rows look like values of one column, such as two IDs or dates. That is so if they
-/// contain digits, and differ only in decimal or hexadecimal digits.
+/// Returns the characters of a text other than letters, with one entry for all digits.
+std::bitset<128> signs_of(std::string_view text) {
+    std::bitset<128> out;
+    for (const unsigned char c : text)
+        if (c < out.size() && std::isalpha(c) == 0) out.set(std::isdigit(c) != 0 ? '0' : c);
+    return out;
+}
+
+/// Whether the first fields of two rows look like values of one column, such as two IDs, dates or e-mail addresses.
+/// Mere words do not, because the rest of a text looks the same.
 bool begin_alike(const CsvRow& one, const CsvRow& other) {
-    std::string forms[] = {one.fields().front(), other.fields().front()};
-    for (std::string& form : forms) {
-        if (form.find_first_of("0123456789") == std::string::npos) return false;
-        std::erase_if(form, [](unsigned char c) { return std::isxdigit(c) != 0; });
-    }
-    return forms[0] == forms[1];
+    const auto signs = signs_of(one.fields().front());
+    return signs == signs_of(other.fields().front()) && (signs & ~signs_of(" ")).any();
 }
 
 }  // namespace
@@ -85,9 +92,13 @@ bool CsvSplitter::is_too_wide(const CsvRow& row) const {
     return columns_ > 0 && row.filled_fields() > columns_;
 }
 
+/// Spreadsheets save empty rows, and a line "sep=;" that recurs if their files are concatenated.
 bool CsvSplitter::is_blank(const CsvRow& row) const {
+    std::string_view first = row.fields().front();
+    if (first.starts_with(utf8_mark)) first.remove_prefix(utf8_mark.size());
+    if (row.fields().size() == 2 && row.filled_fields() == 1 && first == "sep=") return true;
     return row.filled_fields() == 0 ||
-           (columns_ > 1 && row.fields().size() == 1 && row.fields()[0].find_first_not_of(" \t") == std::string::npos);
+           (columns_ > 1 && row.fields().size() == 1 && first.find_first_not_of(" \t") == std::string::npos);
 }
 
 /// A row of one field does not count, because it is more likely a remark below the table.
@@ -96,13 +107,12 @@ bool CsvSplitter::is_short(const CsvRow& row) const {
 }
 
 /// A line break in an unquoted field splits a row into short ones. Returns the size of the lines from `at` on that
-/// supply exactly the fields that `beginning` lacks. It is 0 if there are none, if one of them begins as a row does, or
-/// if another short row follows them.
+/// supply exactly the fields that `beginning` lacks. It is 0 if there are none or if another short row follows them.
 std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t at) {
     std::size_t fields = beginning.fields().size(), bytes = 0;
     while (fields < columns_ && bytes < broken_row_bytes_max) {
         const Span part = parse(at + bytes, assumed_escapes());
-        if (part.bytes == 0 || !part.row.is_complete() || begin_alike(beginning, part.row)) return 0;
+        if (part.bytes == 0 || !part.row.is_complete()) return 0;
         fields += part.row.fields().size() - 1;
         bytes += part.bytes;
     }
@@ -111,7 +121,8 @@ std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t 
 
 /// Judges the short row that ends `at` bytes ahead. Programs that omit empty last fields do so in many rows, so a
 /// single short row among many whole ones is probably damaged. The parts of a split row are no evidence of such a
-/// program. Returns nothing if the row is accepted, and otherwise the size of the following lines that belong to it.
+/// program, unless they begin alike. Returns nothing if the row is accepted, and otherwise the size of the following
+/// lines that belong to it.
 std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row, std::size_t at) {
     if (met_short_row_ && whole_rows_ < lone_row_distance) return std::nullopt;
     const std::size_t own_rest = rest_of_split_row(short_row, at);
@@ -124,24 +135,25 @@ std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row,
         if (!is_short(span.row)) continue;
         // A run of short rows is taken for the style of the file, even if its last rows add up to a whole one.
         const std::size_t rest = following == 0 ? 0 : rest_of_split_row(span.row, at);
-        if (rest == 0) return std::nullopt;
+        if (rest == 0 || begin_alike(span.row, parse(at, assumed_escapes()).row)) return std::nullopt;
         at += rest;
     }
     return whole_rows_ + following >= lone_row_distance ? std::optional(own_rest) : std::nullopt;
 }
 
-/// Whether the next line with any content will be refused for having too few fields. A line break in an unquoted last
-/// field leaves such a line after a row that looks complete.
-bool CsvSplitter::precedes_fragment() {
+/// Call this after taking `row`. A line break in its unquoted last field would leave a next line that is not a whole
+/// row. That line is a row of its own, however, if it has several fields and begins as `row` does.
+bool CsvSplitter::may_continue(const CsvRow& row) {
+    if (row.ends_in_quotes() || columns_ < 2) return false;
     for (std::size_t at = 0; at < broken_row_bytes_max;) {
-        // Counting delimiters saves parsing each whole row twice.
+        // This test saves parsing most rows twice.
         const std::string_view line = lines_.peek_line(at);
-        if (line.empty() || static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1 >= columns_) break;
-        const Span next = parse(at, assumed_escapes());
+        const auto fields = static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1;
+        if (line.empty() || (fields == columns_ && !line.contains('"'))) break;
+        const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
+        if (!next.row.is_complete() || !is_blank(next.row))
+            return !fits(next.row) && (next.row.fields().size() == 1 || !begin_alike(row, next.row));
         at += next.bytes;
-        if (!next.row.is_complete()) break;
-        if (is_blank(next.row)) continue;
-        return next.row.fields().size() == 1 || (is_short(next.row) && (is_strict_ || rest_if_damaged(next.row, at)));
     }
     return false;
 }
@@ -197,7 +209,7 @@ std::optional<std::string> CsvSplitter::expect_columns(std::size_t count, std::s
     return std::string("quotes seem to be escaped with backslashes: ") + escape_advice;
 }
 
-/// Returns nothing for a row without content, which spreadsheets save.
+/// Returns nothing for a row without content.
 std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     Piece out{lines_.number()};
     Line line;
@@ -237,7 +249,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
         out.omits_empty_fields = met_short_row_ = true;
         whole_rows_ = 0;
     }
-    out.may_be_cut = !span.row.ends_in_quotes() && precedes_fragment();
+    out.may_be_cut = may_continue(span.row);
     out.fields = std::move(span.row).fields();
     return out;
 }

@@ -21,17 +21,12 @@ public:
         std::vector<std::string> fields = {};
         std::optional<Refusal> refusal = {};
         bool omits_empty_fields = false;  ///< The row is short, and nothing suggests that it is damaged.
-        bool may_be_cut = false;          ///< The next line is refused, and may be the rest of the row's last field.
+        bool may_be_cut = false;          ///< The next line may be the rest of the row's last field.
     };
 
-    /// `has_escapes` says whether a backslash is an escape character, and is empty if the user has not said. With
-    /// `is_strict`, the caller refuses every short row, so any of them may be the rest of the row above.
-    CsvSplitter(Lines& lines, char delimiter, bool blanks_between, std::optional<bool> has_escapes, bool is_strict)
-        : lines_(lines),
-          delimiter_(delimiter),
-          blanks_between_(blanks_between),
-          has_escapes_(has_escapes),
-          is_strict_(is_strict) {}
+    /// `has_escapes` says whether a backslash is an escape character, and is empty if the user has not said.
+    CsvSplitter(Lines& lines, char delimiter, bool blanks_between, std::optional<bool> has_escapes)
+        : lines_(lines), delimiter_(delimiter), blanks_between_(blanks_between), has_escapes_(has_escapes) {}
 
     /// Call this after the header, with its number of columns. It examines the first rows, and returns an error
     /// message if so many of them need escapes that the user has to decide about them.
@@ -62,7 +57,7 @@ private:
     bool is_short(const CsvRow& row) const;
     std::size_t rest_of_split_row(const CsvRow& beginning, std::size_t at);
     std::optional<std::size_t> rest_if_damaged(const CsvRow& short_row, std::size_t at);
-    bool precedes_fragment();
+    bool may_continue(const CsvRow& row);
     bool fits(const CsvRow& row) const;
     bool may_have_swallowed_rows(const Span& span);
     std::size_t rest_of_broken_row();
@@ -72,7 +67,6 @@ private:
     char delimiter_;
     bool blanks_between_;
     std::optional<bool> has_escapes_;
-    bool is_strict_;
     std::size_t columns_ = 0;         ///< This is 0 until the header has been read.
     std::uint64_t doubtful_end_ = 0;  ///< The lines before this offset may belong to a damaged row.
     std::size_t escaped_rows_ = 0;    ///< Counts the rows that only escapes make valid.

@@ -197,7 +197,7 @@ TEST(Csv, AShortRowIsRefusedIfItStandsAloneAmongManyWholeOnes) {
 }
 
 TEST(Csv, ShortRowsThatBeginWithAnIdAreNoPartsOfASplitRow) {
-    const std::pair<const char*, const char*> forms[] = {{"", ""}, {"ORD-", "/x"}, {"fe-", "a"}};
+    const std::pair<const char*, const char*> forms[] = {{"", ""}, {"ORD-", "/x"}, {"ann", "@example.com"}};
     for (const auto& [before, after] : forms) {
         std::string text = "id,name,note\n";
         Texts expected;
@@ -208,6 +208,24 @@ TEST(Csv, ShortRowsThatBeginWithAnIdAreNoPartsOfASplitRow) {
         }
         EXPECT_EQ(read_csv(text, {"id", "name"}), expected);
     }
+}
+
+TEST(Csv, ASingleSplitRowIsRefusedEvenIfItsRestBeginsLikeARow) {
+    std::string text = "id,name,street,city\n";
+    for (int i = 0; i < 200; ++i)
+        text += std::to_string(i) + (i == 150 ? ",Ann,Flat 2\n12,Leeds\n" : ",Bob,Main St,York\n");
+    const Texts found = read_csv(text, {"id", "name"});
+    EXPECT_EQ(std::ranges::count_if(found, [](const std::string& one) { return one.ends_with("=Bob"); }), 199);
+    EXPECT_EQ(std::ranges::count_if(found, [](const std::string& one) { return one.starts_with('!'); }), 2);
+}
+
+TEST(Csv, AStrictImportRefusesTheRowAboveALineThatMayBeItsRest) {
+    const CsvColumns strict{.key = "id", .value = "note", .is_strict = true};
+    const std::string cut = "!row whose last field may continue on the next line";
+    EXPECT_EQ(read_csv("id,note\n1,He said:\n\"never\" and left\n2,x\n", strict).front(), cut);
+    EXPECT_EQ(read_csv("id,note\n1,x\n2,a,b\n", strict).front(), "1=x");
+    EXPECT_EQ(read_csv("id;note\n1;a\nb\nc\n2;d\ne\nf\n", strict).front(), cut);
+    EXPECT_EQ(read_csv("sep=;\nid;n;note\n1;7;x\nsep=;\nid;n;note\n2;7;y\n", strict), (Texts{"1=x", "2=y"}));
 }
 
 TEST(Csv, ARowOverTheBoundIsSkippedWhole) {

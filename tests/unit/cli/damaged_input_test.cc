@@ -277,9 +277,8 @@ TEST(DamagedInput, ACsvRowWithALineBreakInItsLastFieldIsListedOrWithStrictRefuse
     for (unsigned seed = 0; seed < damaged_input_seeds && !HasFailure(); ++seed) {
         std::mt19937 chance(seed);
         const bool is_strict = seed % 2 == 0;
-        std::vector<std::string> texts{"green\ntea", "green\r\n\r\ntea", "green\nor\nblack", "\n12", "a\n \nb"};
-        // Without --strict, a line with several fields may be a row that omits its empty last fields.
-        if (is_strict) texts.emplace_back("green\ntea, hot");
+        const char* texts[] = {"green\ntea", "green\r\n\r\ntea", "green\nor\nblack", "\n12",
+                               "a\n \nb",    "green\ntea, hot",  "a\nb, c, d, e",    "a\n\"b, c, d\""};
         DamagedFile file{"id,n,text\n", {}};
         std::set<std::uint64_t> cut_lines, listed;
         for (std::uint64_t rows = 1 + chance() % 200; rows > 0; --rows) {
