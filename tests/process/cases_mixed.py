@@ -46,13 +46,17 @@ class Serving(Mixed):
         for table, replicas in ("listed", "dc1=2,dc2=2"), ("plain", "2"):
             self.create(cluster, table, "--replicas", replicas)
             before = old.json("table", "describe", table)[1]["copies_wanted"]
-            for slip in "dc1=2", "dc1=2,DC2=2", "dc1=2,dc2=0":
+            for slip in "dc1=2", "dc1=2,DC2=2", "dc1=2,DC2=0":
                 for more in [], ["--force"]:
                     refused = old("table", "alter", table, "--replicas", slip, *more)
                     self.assertEqual(refused.returncode, 1, (table, slip))
-                    self.assertIn(b"lose all its copies in dc2", refused.stderr)
+                    self.assertIn(b"delete any copies in dc2", refused.stderr)
             self.assertEqual(old.json("table", "describe", table)[1]["copies_wanted"], before)
-        self.assertEqual(old("table", "alter", "listed", "--replicas", "dc1=2,dc2=1").returncode, 0)
+        self.assertEqual(old("table", "alter", "listed", "--replicas", "dc1=0,dc2=0").returncode, 1)
+        code, altered = old.json("table", "alter", "listed", "--replicas", "dc1=2,dc2=0")
+        self.assertEqual((code, altered["per_datacentre"]), (0, {"dc1": 2}))
+        # The old node's view of a table may be outdated, so even a data centre without copies must be named.
+        self.assertIn(b"delete any copies in dc2", old("table", "alter", "listed", "--replicas", "dc1=1").stderr)
 
 
 class ClientTokens(Mixed):

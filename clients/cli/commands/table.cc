@@ -154,8 +154,7 @@ bool agreed(const std::string& name, Session& session) {
 }
 
 Exit run(const TableChange& change, Session& session) {
-    if (auto safe = protect_omitted_datacentres(session, change); !safe) return session.fail(safe.failure());
-    auto answer = set_table(session, change);
+    auto answer = set_table_carefully(session, change);
     if (!answer) return session.fail(answer.failure());
     const bool sets_role = change.settings.contains("promoted") || change.settings.contains("mirror-target");
     if (sets_role && !change.create && !settings_of(answer->table).mirror_target) mirror::outwait_last_copies();

@@ -22,6 +22,22 @@ bool is_apart(const thrift::PluginsResponse& found) {
     });
 }
 
+/// A node before 1.0.0 deletes the copies in every data centre that a list omits, and rejects a count of 0. Its view of
+/// the table may be outdated, so the list must name all data centres. Returns the list without the counts of 0.
+Result<std::string> list_for_old_node(const thrift::StatusResponse& status, Replication asked) {
+    std::set<std::string> omitted;
+    for (const thrift::NodeStanding& node : status.nodes)
+        if (node.member || node.state != "down") omitted.insert(node.datacentre);
+    for (const auto& [datacentre, replicas] : asked.per_datacentre) omitted.erase(datacentre);
+    if (!omitted.empty())
+        return failed(kit::text("the table was not changed, because ", status.name, " runs ", status.version,
+                                " and would delete any copies in ", kit::joined(omitted),
+                                ". Name every data centre, with a count of 0 where the table is to have no copies"));
+    std::erase_if(asked.per_datacentre, [](const auto& one) { return one.second == 0; });
+    if (asked.per_datacentre.empty()) return failed("a table needs at least 1 replica");
+    return kit::Form<Replication>::write(asked);
+}
+
 }  // namespace
 
 std::optional<RingNodes> nodes_of(Session& session) {
@@ -68,33 +84,24 @@ std::string text_of(const std::vector<Copies>& copies) {
     return out;
 }
 
-Result<Done> protect_omitted_datacentres(Session& session, const TableChange& change) {
-    kit::TableSettings asked = kit::unsaid_table();
-    if (change.create || !change.settings.contains("replicas")) return Done{};
-    (void)kit::apply_texts(kit::table_settings, {{"replicas", change.settings.at("replicas")}}, asked);
-    if (asked.replication.per_datacentre.empty()) return Done{};
+Result<thrift::CreateTableResponse> set_table_carefully(Session& session, TableChange change) {
+    Replication asked;
+    const auto list = change.settings.find("replicas");
+    if (change.create || list == change.settings.end() || !kit::Form<Replication>::read(list->second, 0, asked) ||
+        asked.per_datacentre.empty())
+        return set_table(session, change);
     const auto status = session.admin.ask(Repeat::elsewhere, &Client::status);
     if (!status) return status.failure();
-    if (!status->version.starts_with("0.")) return Done{};
-    const auto described = session.admin.ask(Repeat::never, &Client::describe_tables);
-    if (!described) return described.failure();
-    const auto table = std::ranges::find(described->tables, change.name, &thrift::TableDescription::name);
-    if (table == described->tables.end()) return Done{};
-
-    std::set<std::string> omitted;
-    for (const thrift::RingMember& member : status->members) {
-        const bool is_listed =
-            std::ranges::contains(table->per_datacentre, member.datacentre, &thrift::ReplicationEntry::datacentre);
-        if (member.capacity > 0 && (is_listed || table->per_datacentre.empty())) omitted.insert(member.datacentre);
+    if (status->version.starts_with("0.")) {
+        auto text = list_for_old_node(*status, std::move(asked));
+        if (!text) return text.failure();
+        list->second = std::move(*text);
     }
-    for (const auto& [datacentre, replicas] : asked.replication.per_datacentre)
-        if (replicas > 0) omitted.erase(datacentre);
-    if (omitted.empty()) return Done{};
-    return failed(kit::text("table '", change.name, "' was not changed, because it would lose all its copies in ",
-                            kit::joined(omitted),
-                            ". Give a replica count for every data centre that has copies. To "
-                            "delete them with a count of 0, use a node of 1.0.0 or later: ",
-                            status->name, " runs ", status->version));
+    // The change must not fail over to a node of another release.
+    Common same_node{session.data_route, session.admin_route};
+    same_node.admin.endpoints = {session.admin.where()};
+    Session pinned(same_node, session.out);
+    return set_table(pinned, change);
 }
 
 }  // namespace ashlar::cli

@@ -32,8 +32,8 @@ std::vector<Copies> copies_of(const thrift::TableDescription& table, const std::
 /// "3", "3 of 4", "dc1=3,dc2=2 of 3"
 std::string text_of(const std::vector<Copies>& copies);
 
-/// Refuses a list of replica counts that omits a data centre in which the table has copies, if the node is older than
-/// 1.0.0 and would delete them. Later nodes refuse such a list themselves.
-Result<Done> protect_omitted_datacentres(Session& session, const TableChange& change);
+/// Like set_table(), but keeps a node before 1.0.0 from deleting the copies in a data centre that was omitted by
+/// mistake.
+Result<thrift::CreateTableResponse> set_table_carefully(Session& session, TableChange change);
 
 }  // namespace ashlar::cli
