@@ -54,7 +54,9 @@ bool CapacityWatch::has_datacentres() const {
 /// Takes a sample as soon as a rebalancing begins, because it may end before the next regular one. The history would
 /// then miss a removal that an operator has cancelled at once, and the advice would repeat it without any wait.
 void CapacityWatch::decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) {
-    if (now.move.any() && !before.move.any()) look_at_ = turn.now.steady;
+    if (!now.move.any() || before.move.any()) return;
+    look_at_ = turn.now.steady;
+    pump(turn);
 }
 
 void CapacityWatch::pump(const port::Turn& turn) {

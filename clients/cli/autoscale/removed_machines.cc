@@ -87,10 +87,12 @@ std::map<std::string, Place> RemovedMachines::due(const Seen& seen, std::int64_t
         release.since = now;
         out.emplace(name, release.where);
     }
+    for (const auto& [name, where] : out) running_.insert(name);
     return out;
 }
 
 void RemovedMachines::released(const std::string& node, bool well) {
+    running_.erase(node);
     if (const auto release = releases_.find(node); release != releases_.end())
         release->second.state = well ? Release::State::done : Release::State::failed;
 }
@@ -102,6 +104,7 @@ void RemovedMachines::keep_all() {
 
 std::set<std::string> RemovedMachines::reserved_names() const {
     std::set<std::string> out = force_removed_;
+    out.insert(running_.begin(), running_.end());
     for (const auto& [name, where] : record().unreleased) out.insert(name);
     return out;
 }

@@ -72,6 +72,7 @@ private:
     /// Every name that has been in `record_.kept`. The record expires so that it stays small, but for as long as this
     /// autoscaler runs, it neither releases these machines nor reuses their names.
     std::set<std::string> force_removed_;
+    std::set<std::string> running_;  ///< The names whose remove commands have not ended, even if they were given up.
     std::map<std::string, Release> releases_;  ///< The releases that were recently started, by node name.
 };
 

@@ -230,6 +230,7 @@ TEST(AutoscaleMachines, TheNameOfANodeThatHasLeftIsReusedForTheNextMachine) {
     east.seen.nodes[3].state = "down";  // east-4 is down but still a member, so its name stays taken.
     east.seen.nodes[4].state = "down";
     east.seen.nodes[4].member = false;
+    east.seen.nodes[4].heard_ms_ago = 3'600'000;
     east.set_advice("short", 4, 5);
     EXPECT_EQ(Autoscale(growing).next(east.seen, 0).at(0).nodes.front(), "east-5");
 }
