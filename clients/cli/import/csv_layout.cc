@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "import/csv_row.h"
+#include "import/decode.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {
@@ -170,18 +171,14 @@ const char* doubt_about_header(const std::vector<SampleRow>& rows, const Fit& fi
     return may_have_title ? title_doubt : "";
 }
 
-/// Recognises a first line such as "sep=;", with which spreadsheets declare the delimiter.
-bool read_separator_line(std::string_view sample, CsvLayout& out) {
-    std::string_view line = line_at(sample);
-    const std::size_t size = line.size();
+}  // namespace
+
+char declared_delimiter(std::string_view line) {
+    if (line.starts_with(utf8_mark)) line.remove_prefix(utf8_mark.size());
     while (!line.empty() && (line.back() == '\n' || line.back() == '\r')) line.remove_suffix(1);
     if (line.size() > 2 && line.front() == '"' && line.back() == '"') line = line.substr(1, line.size() - 2);
-    const bool is_one = line.size() == 5 && (line.starts_with("sep=") || line.starts_with("SEP="));
-    if (is_one) out = {line.back(), size, false, ""};
-    return is_one;
+    return line.size() == 5 && (line.starts_with("sep=") || line.starts_with("SEP=")) ? line.back() : '\0';
 }
-
-}  // namespace
 
 bool is_number(std::string_view text) {
     return text.find_first_of("0123456789") != std::string_view::npos &&
@@ -202,13 +199,11 @@ bool is_value(std::string_view text) {
 }
 
 CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool at_header) {
-    CsvLayout out;
-    if (read_separator_line(sample, out)) {
-        if (delimiter != 0) out.delimiter = delimiter;
-        return out;
-    }
+    if (const char declared = declared_delimiter(line_at(sample)))
+        return {delimiter != 0 ? delimiter : declared, line_at(sample).size(), false, ""};
     std::vector<Reading> plain, titled, ragged;
     bool table = false;
+    char suspected = 0;  // This divides the first two rows alike, but too few of the others.
     for (char candidate : {',', ';', '\t', '|'}) {
         if (delimiter != 0 && candidate != ',') break;
         if (delimiter != 0) candidate = delimiter;
@@ -217,13 +212,14 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
         if (blanks) rows = rows_of(sample, whole, candidate, true);
         if (rows.empty()) continue;
         table = table || is_table(rows);
+        if (rows.size() > 1 && rows[0].fields.size() > 1 && rows[0].width == rows[1].width) suspected = candidate;
         const Fit fit = fit_of(rows, 0);
         const std::size_t block = at_header ? 0 : below_block(rows);
         if (block > 0) {
             titled.push_back({{candidate, rows[block].at, blanks, ""}, block, fit_of(rows, block).wholly()});
             continue;
         }
-        if (rows[0].fields.size() > 1 && (fit.mostly() || fit.fitting > 0 || fit.delimited * 2 > fit.rows)) {
+        if (rows[0].fields.size() > 1 && (fit.mostly() || fit.delimited * 2 > fit.rows)) {
             const bool title = !at_header && may_be_title(blanks ? rows_of(sample, whole, candidate, false) : rows);
             const char* flaw = at_header ? "" : doubt_about_header(rows, fit, title);
             (fit.mostly() ? plain : ragged).push_back({{candidate, rows[0].at, blanks, flaw}, 0, fit.wholly()});
@@ -234,7 +230,11 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
     if (!plain.empty()) return choose(std::move(plain));
     if (!titled.empty()) return choose(std::move(titled));
     if (!ragged.empty()) return choose(std::move(ragged));
+    CsvLayout out;
     if (delimiter != 0) out.delimiter = delimiter;
+    if (suspected != 0 && suspected != out.delimiter)
+        out.flaw = "the first rows are divided by " + shown(suspected) +
+                   ", but most lines are not: choose the delimiter with --delimiter";
     if (table && !at_header) out.flaw = header_doubt;
     return out;
 }

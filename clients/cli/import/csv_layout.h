@@ -26,4 +26,7 @@ bool is_number(std::string_view text);
 /// Whether the text looks like data rather than a column name: a number, a date, a UUID or an email address.
 bool is_value(std::string_view text);
 
+/// Returns the delimiter that a line such as "sep=;" declares for spreadsheets, or 0 for any other line.
+char declared_delimiter(std::string_view line);
+
 }  // namespace ashlar::cli::import

@@ -4,7 +4,7 @@
 #include <bitset>
 #include <cctype>
 
-#include "import/decode.h"
+#include "import/csv_layout.h"
 
 namespace ashlar::cli::import {
 namespace {
@@ -41,7 +41,10 @@ CsvSplitter::Span CsvSplitter::parse(std::size_t at, Escapes escapes) {
     Span out{CsvRow(delimiter_, blanks_between_, escapes)};
     do {
         const std::string_view line = lines_.peek_line(at + out.bytes);
-        if (out.bytes == 0) out.first_line_bytes = line.size();
+        if (out.bytes == 0) {
+            out.first_line_bytes = line.size();
+            out.declares_delimiter = declared_delimiter(line) == delimiter_;
+        }
         out.bytes += line.size();
         if (line.empty() || out.bytes > lines_.peek_bytes_max()) break;
         out.has_backslash = out.has_backslash || line.find('\\') != std::string_view::npos;
@@ -93,12 +96,10 @@ bool CsvSplitter::is_too_wide(const CsvRow& row) const {
 }
 
 /// Spreadsheets save empty rows, and a line "sep=;" that recurs if their files are concatenated.
-bool CsvSplitter::is_blank(const CsvRow& row) const {
-    std::string_view first = row.fields().front();
-    if (first.starts_with(utf8_mark)) first.remove_prefix(utf8_mark.size());
-    if (row.fields().size() == 2 && row.filled_fields() == 1 && first == "sep=") return true;
-    return row.filled_fields() == 0 ||
-           (columns_ > 1 && row.fields().size() == 1 && first.find_first_not_of(" \t") == std::string::npos);
+bool CsvSplitter::is_blank(const Span& span) const {
+    const std::vector<std::string>& fields = span.row.fields();
+    return span.declares_delimiter || span.row.filled_fields() == 0 ||
+           (columns_ > 1 && fields.size() == 1 && fields[0].find_first_not_of(" \t") == std::string::npos);
 }
 
 /// A row of one field does not count, because it is more likely a remark below the table.
@@ -151,7 +152,7 @@ bool CsvSplitter::may_continue(const CsvRow& row) {
         const auto fields = static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1;
         if (line.empty() || (fields == columns_ && !line.contains('"'))) break;
         const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
-        if (!next.row.is_complete() || !is_blank(next.row))
+        if (!next.row.is_complete() || !is_blank(next))
             return !fits(next.row) && (next.row.fields().size() == 1 || !begin_alike(row, next.row));
         at += next.bytes;
     }
@@ -237,7 +238,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     if (columns_ == 0 && span.row.has_unquoted_return())
         out.refusal = {"it contains a carriage return, so the file seems to have mixed line ends", ""};
     if (out.refusal) return out;
-    if (is_blank(span.row)) return std::nullopt;
+    if (is_blank(span)) return std::nullopt;
     if (!is_short(span.row)) {
         ++whole_rows_;
     } else if (const auto rest = rest_if_damaged(span.row, 0)) {

@@ -43,6 +43,7 @@ private:
         std::size_t bytes = 0;
         std::size_t first_line_bytes = 0;
         bool has_backslash = false;
+        bool declares_delimiter = false;
         std::optional<Refusal> refusal = {};
     };
 
@@ -53,7 +54,7 @@ private:
     CsvRow::Escapes assumed_escapes() const;
     CsvRow parse_line(std::string_view line) const;
     bool is_too_wide(const CsvRow& row) const;
-    bool is_blank(const CsvRow& row) const;
+    bool is_blank(const Span& span) const;
     bool is_short(const CsvRow& row) const;
     std::size_t rest_of_split_row(const CsvRow& beginning, std::size_t at);
     std::optional<std::size_t> rest_if_damaged(const CsvRow& short_row, std::size_t at);

@@ -224,8 +224,16 @@ TEST(Csv, AStrictImportRefusesTheRowAboveALineThatMayBeItsRest) {
     const std::string cut = "!row whose last field may continue on the next line";
     EXPECT_EQ(read_csv("id,note\n1,He said:\n\"never\" and left\n2,x\n", strict).front(), cut);
     EXPECT_EQ(read_csv("id,note\n1,x\n2,a,b\n", strict).front(), "1=x");
-    EXPECT_EQ(read_csv("id;note\n1;a\nb\nc\n2;d\ne\nf\n", strict).front(), cut);
-    EXPECT_EQ(read_csv("sep=;\nid;n;note\n1;7;x\nsep=;\nid;n;note\n2;7;y\n", strict), (Texts{"1=x", "2=y"}));
+    for (const std::string line : {"sep=;", "SEP=;", "\"sep=;\""})
+        EXPECT_EQ(read_csv(line + "\nid;n;note\n1;7;x\n" + line + "\nid;n;note\n2;7;y\n", strict),
+                  (Texts{"1=x", "2=y"}));
+}
+
+TEST(Csv, AFileWhoseLinesAreMostlyFragmentsIsNotTakenForOneColumn) {
+    EXPECT_NE(read_csv("id;note\n1;a\nb\nc\n2;d\ne\nf\n").front().find("--delimiter"), std::string::npos);
+    EXPECT_EQ(read_csv("host|alias\nh1\nh2|www\nh3\nh4\n", {"", "host|alias"}),
+              (Texts{"h1=h1", "h2|www=h2|www", "h3=h3", "h4=h4"}));
+    EXPECT_EQ(read_csv("id,a|b,note\n1,red|blue,x\n2,red\n3,red\n", {"id", "note"}), (Texts{"1=x", "2=", "3="}));
 }
 
 TEST(Csv, ARowOverTheBoundIsSkippedWhole) {
