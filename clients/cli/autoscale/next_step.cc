@@ -152,7 +152,7 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
         std::set<std::string> taken = removed_.reserved_names();
         taken.merge(machines_.awaited());
         taken.merge(machines_.set_aside());
-        std::string name = free_name(seen, advice.datacentre, taken, rules_.most);
+        std::string name = free_name(seen, advice.datacentre, taken, removed_.recent_names(), rules_.most);
         // A broken machine is one whose node never appeared. If the broken machines use up the rest of --max-nodes,
         // request one of their names again instead of a new name. The add command then starts a machine only if the
         // operator has stopped the broken one, so the limit is never exceeded.

@@ -1,6 +1,7 @@
 #include "autoscale/removed_machines.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace ashlar::cli::autoscale {
@@ -8,6 +9,8 @@ namespace {
 
 /// The release of a machine is repeated after this time if it has failed or the node is still up.
 constexpr std::int64_t stops_within_s = 30 * 60;
+/// This exceeds the time for which MachineCommands lets a remove command run.
+constexpr std::int64_t name_is_recent_s = 12 * 60;
 /// How long to record a machine that is left to the operator. The autoscaler cannot see when it is released.
 constexpr std::int64_t kept_for_s = 24 * 3600;
 
@@ -49,8 +52,10 @@ void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaite
         const auto& [name, release] = one;
         return is_in_use(seen, name) || (!release.has_failed() && now - release.since >= stops_within_s);
     });
+    std::erase_if(last_listed_, [now](const auto& one) { return now - one.second >= name_is_recent_s; });
     for (const thrift::NodeStanding& node : seen.nodes) {
         const std::string& name = node.name;
+        if (is_own_name(node)) last_listed_[name] = now;
         if (!is_former_member(node) || !is_own_name(node) || force_removed_.contains(name)) continue;
         if (!awaited.contains(name) && !is_in_use(seen, name) && !releases_.contains(name))
             record_.unreleased.try_emplace(name);
@@ -107,6 +112,11 @@ std::set<std::string> RemovedMachines::reserved_names() const {
     out.insert(running_.begin(), running_.end());
     for (const auto& [name, where] : record().unreleased) out.insert(name);
     return out;
+}
+
+std::set<std::string> RemovedMachines::recent_names() const {
+    const auto names = std::views::keys(last_listed_);
+    return {names.begin(), names.end()};
 }
 
 std::vector<std::string> RemovedMachines::troubles(const Seen& seen, const std::string& datacentre) const {

@@ -52,6 +52,8 @@ public:
     bool is_being_removed(const std::string& node) const { return record_.removals.contains(node); }
     /// Returns the names of machines that may still exist, and so must not be given to new machines.
     std::set<std::string> reserved_names() const;
+    /// Returns the names that nodes had so recently that another autoscaler may still be releasing their machines.
+    std::set<std::string> recent_names() const;
     /// Describes the data centre's machines that cannot be released, in the manner of OrderedMachines::troubles().
     std::vector<std::string> troubles(const Seen& seen, const std::string& datacentre) const;
 
@@ -72,6 +74,8 @@ private:
     /// Every name that has been in `record_.kept`. The record expires so that it stays small, but for as long as this
     /// autoscaler runs, it neither releases these machines nor reuses their names.
     std::set<std::string> force_removed_;
+    /// When a node of each recent name was last listed. Gossip forgets a removed node too soon to tell.
+    std::map<std::string, std::int64_t> last_listed_;
     std::set<std::string> running_;  ///< The names whose remove commands have not ended, even if they were given up.
     std::map<std::string, Release> releases_;  ///< The releases that were recently started, by node name.
 };

@@ -8,12 +8,6 @@
 #include "kit/joined.h"
 
 namespace ashlar::cli::autoscale {
-namespace {
-
-/// This exceeds the time for which MachineCommands lets a remove command run.
-constexpr std::int64_t name_rests_ms = 12 * 60'000;
-
-}  // namespace
 
 bool is_attended(const thrift::StatusResponse& status) {
     const auto open = std::ranges::find(status.counters, "front_admin_open", &thrift::Fact::name);
@@ -102,22 +96,20 @@ bool is_in_use(const Seen& seen, const std::string& name) {
 }
 
 std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken,
-                      int max_nodes) {
-    const auto is_free = [&](const std::string& name, std::int64_t rest_ms) {
-        const auto holds_name = [&](const thrift::NodeStanding& node) {
-            const bool is_recent = is_in(node, datacentre) && node.heard_ms_ago >= 0 && node.heard_ms_ago < rest_ms;
-            return node.name == name && (node.state != "down" || is_recent);
-        };
-        return !taken.contains(name) && !is_in_use(seen, name) && std::ranges::none_of(seen.nodes, holds_name);
+                      const std::set<std::string>& recent, int max_nodes) {
+    const auto is_taken = [&](const std::string& name) {
+        return taken.contains(name) || is_in_use(seen, name) || std::ranges::any_of(seen.nodes, [&](const auto& node) {
+                   return node.name == name && node.state != "down";
+               });
     };
     const auto name_of = [&](int number) { return kit::given_name_begins(datacentre) + std::to_string(number); };
     // Higher numbers than a full data centre needs may have no certificates.
     const auto others = std::ranges::count_if(
         seen.nodes, [&](const auto& node) { return node.member && is_in(node, datacentre) && !is_own_name(node); });
     for (int number = 1; number <= max_nodes - others; ++number)
-        if (is_free(name_of(number), name_rests_ms)) return name_of(number);
+        if (!is_taken(name_of(number)) && !recent.contains(name_of(number))) return name_of(number);
     for (int number = 1;; ++number)
-        if (is_free(name_of(number), 0)) return name_of(number);
+        if (!is_taken(name_of(number))) return name_of(number);
 }
 
 std::vector<std::string> find_idle(const Seen& seen, const std::string& datacentre,

@@ -62,10 +62,9 @@ bool is_own_name(const thrift::NodeStanding& node);
 /// because gossip may still remember an earlier node of that name.
 bool is_in_use(const Seen& seen, const std::string& name);
 /// Returns an unused name such as "east-5", with the lowest possible number. A name is unused if it is not in `taken`,
-/// is_in_use() is false for it, and no node with that name seems to be up. The name of a node that has only just
-/// stopped is the last choice, because another autoscaler may still be releasing its machine.
+/// is_in_use() is false for it, and no node with that name seems to be up. The names in `recent` are the last choice.
 std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken,
-                      int max_nodes);
+                      const std::set<std::string>& recent, int max_nodes);
 /// Returns the autoscaler's machines that are still running although their nodes have left.
 std::vector<std::string> find_idle(const Seen& seen, const std::string& datacentre,
                                    const std::set<std::string>& awaited);
