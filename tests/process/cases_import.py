@@ -408,6 +408,14 @@ class Files(OneNode):
         code, report = self.cli.json("import", path, "-t", "short", "--strict")
         self.assertEqual((code, report["stored"], report["short_rows"]["count"], report["refused"]["reasons"][0]["lines"]), (1, 2, 0, [3, 4, 6]))
 
+    def test_allow_short_rows_stores_those_that_would_be_taken_for_damaged(self):
+        path = self.workspace.file("sparse.csv", "id,name,note\n" + "".join("%d,Ann%s\n" % (row, ",paid" if row % 150 else "") for row in range(400)))
+        code, report = self.cli.json("import", path, "-t", "sparse", "--create-table")
+        self.assertEqual((code, report["stored"]), (0, 397))
+        self.assertIn("--allow-short-rows", report["refused"]["reasons"][0]["example"])
+        code, report = self.cli.json("import", path, "-t", "sparse", "--allow-short-rows", "--strict")
+        self.assertEqual((code, report["stored"], report["short_rows"]["lines"]), (0, 400, [2, 152, 302]))
+
     def test_the_report_lists_the_rows_that_a_line_break_may_have_cut_and_strict_refuses_them(self):
         path = self.workspace.file("cut.csv", 'id,note\n1,first line\nsecond line\n2,whole\n3,"quoted"\nTotal\n')
         code, report = self.cli.json("import", path, "-t", "cut", "--create-table", "--strict")

@@ -141,6 +141,7 @@ Result<Done> Run::load_progress() {
     if (!wanted_.expires_field.empty()) state_.identity += " expires " + wanted_.expires_field;
     if (!wanted_.escape.empty()) state_.identity += " escape " + wanted_.escape;
     if (wanted_.strict && text_->format() == "csv") state_.identity += " strict";
+    if (wanted_.allow_short_rows) state_.identity += " short rows";
     if (wanted_.ttl_s) state_.identity += " default ttl " + std::to_string(*wanted_.ttl_s);
     if (wanted_.record_bytes_max > 0) state_.identity += " at most " + std::to_string(wanted_.record_bytes_max);
     state_.place = target_.place();
@@ -361,6 +362,8 @@ void add_import(Verb& ashlar) {
     verb.option("--escape", &asked.escape,
                 "CSV: backslash if the file escapes quotes and backslashes with a backslash, or none")
         .one_of({"backslash", "none"});
+    verb.option("--allow-short-rows", &asked.allow_short_rows,
+                "CSV: the file omits empty last fields, so store every row that has too few, even with --strict");
     verb.number("--header-line", asked.header_line,
                 "CSV: line number of the header (default: the first line, or the first line after a title)", 1);
     verb.bytes("--key-prefix", asked.key_prefix, "Prefix to add to every key", "key prefix");

@@ -47,6 +47,7 @@ std::optional<std::string> CsvRows::find_header() {
     CsvLayout layout = csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0);
     if (!layout.flaw.empty()) return layout.flaw;
     splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes);
+    if (columns_.allows_short_rows) splitter_->accept_short_rows();
     if (columns_.header_line == 0) lines_.take(layout.header_at);
     return std::nullopt;
 }
@@ -141,9 +142,10 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     const auto beyond = fields.begin() + static_cast<std::ptrdiff_t>(std::min(fields.size(), names_.size()));
     const bool more = std::any_of(beyond, fields.end(), [](const std::string& field) { return !field.empty(); });
     if (fields.size() < names_.size() || more) {
+        const char* option = more || fields.size() == 1 ? "--header-line" : "--allow-short-rows";
         return refuse("row with a different number of fields than the header",
                       std::to_string(fields.size()) + " instead of " + std::to_string(names_.size()) +
-                          " as in the header on line " + std::to_string(header_line_) + "; see --header-line");
+                          " as in the header on line " + std::to_string(header_line_) + "; see " + option);
     }
     if (!columns_.any_bytes && !std::all_of(fields.begin(), fields.end(), is_utf8)) {
         return refuse("not UTF-8: specify the file's encoding, for example --encoding windows-1252");

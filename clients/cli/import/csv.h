@@ -23,7 +23,8 @@ struct CsvColumns {
     bool any_bytes = false;                ///< fields need not be UTF-8
     std::optional<bool> has_escapes = {};  ///< Whether a backslash is an escape character, if the user has said so.
     MoreFields more = {};
-    bool is_strict = false;  ///< Refuse every row that may be incomplete.
+    bool is_strict = false;          ///< Refuse every row that may be incomplete.
+    bool allows_short_rows = false;  ///< The user has said that the file omits empty last fields.
 };
 
 class CsvRows : public Reader {

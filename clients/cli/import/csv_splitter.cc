@@ -125,7 +125,7 @@ std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t 
 /// program, unless they begin alike. Returns nothing if the row is accepted, and otherwise the size of the following
 /// lines that belong to it.
 std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row, std::size_t at) {
-    if (met_short_row_ && whole_rows_ < lone_row_distance) return std::nullopt;
+    if (accepts_short_rows_ || (met_short_row_ && whole_rows_ < lone_row_distance)) return std::nullopt;
     const std::size_t own_rest = rest_of_split_row(short_row, at);
     at += own_rest;
     std::size_t following = 0;
@@ -243,8 +243,9 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
         ++whole_rows_;
     } else if (const auto rest = rest_if_damaged(span.row, 0)) {
         doubtful_end_ = lines_.offset() + *rest;
-        out.refusal = {"row with fewer fields than all rows around it",
-                       "put a field that has a line break in quotes, or add the delimiters of empty last fields"};
+        out.refusal = {
+            "row with fewer fields than all rows around it",
+            "put a field that has a line break in quotes, or use --allow-short-rows if the last fields are empty"};
         return out;
     } else {
         out.omits_empty_fields = met_short_row_ = true;

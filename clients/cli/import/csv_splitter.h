@@ -31,6 +31,8 @@ public:
     /// Call this after the header, with its number of columns. It examines the first rows, and returns an error
     /// message if so many of them need escapes that the user has to decide about them.
     std::optional<std::string> expect_columns(std::size_t count, std::size_t sample_bytes);
+    /// From now on, takes every short row to omit empty last fields, whatever the rows around it suggest.
+    void accept_short_rows() { accepts_short_rows_ = true; }
     /// Returns the next row that has any content, or nothing at the end of the input.
     std::optional<Piece> next();
     /// Whether the user or a row has shown that the file has escapes.
@@ -72,6 +74,7 @@ private:
     std::uint64_t doubtful_end_ = 0;  ///< The lines before this offset may belong to a damaged row.
     std::size_t escaped_rows_ = 0;    ///< Counts the rows that only escapes make valid.
     bool escapes_only_in_quotes_ = false;
+    bool accepts_short_rows_ = false;
     bool met_short_row_ = false;
     std::size_t whole_rows_ = 0;  ///< Counts the rows since the last short one.
 };

@@ -27,6 +27,7 @@ struct Import {
     std::uint32_t batch = 0;             ///< Records per call. If 0, it is chosen automatically.
     bool resume = true;
     bool strict = false;
+    bool allow_short_rows = false;
     bool create_table = false;
     std::optional<std::int64_t> ttl_s;
     thrift::RequestOptions options;

@@ -116,7 +116,8 @@ Result<Done> SourceText::open_reader(std::size_t entry_bytes_max, const std::str
     if (format_ != "csv") return Done{};
     auto rows = std::make_unique<CsvRows>(
         *lines_, CsvColumns{wanted_.key_field, wanted_.value_column, wanted_.delimiter, wanted_.header_line,
-                            wanted_.encoding == any_bytes, has_escapes, more, wanted_.strict});
+                            wanted_.encoding == any_bytes, has_escapes, more,
+                            wanted_.strict && !wanted_.allow_short_rows, wanted_.allow_short_rows});
     const auto flaw = rows->open();
     if (flaw) return failed(wanted_.file + ": " + (lines_->trouble().empty() ? *flaw : lines_->trouble()));
     reader_ = std::move(rows);
