@@ -169,7 +169,7 @@ fi
 
 %files
 %license LICENSE packaging/client/NOTICE %{?ashlar_build:licences/cli/*}
-%doc CHANGELOG.md CONTRIBUTING.md docs
+%doc CHANGELOG.md CONTRIBUTING.md SECURITY.md docs
 %{_bindir}/ashlar
 %dir %{_datadir}/ashlar
 %{_datadir}/ashlar/autoscale
@@ -184,7 +184,7 @@ fi
 
 %files server
 %license LICENSE packaging/client/NOTICE %{?ashlar_build:licences/server/*}
-%doc CHANGELOG.md CONTRIBUTING.md docs
+%doc CHANGELOG.md CONTRIBUTING.md SECURITY.md docs
 %dir %{_sysconfdir}/ashlar
 %config(noreplace) %{_sysconfdir}/ashlar/ashlar.yaml
 %{_sbindir}/ashlard
