@@ -110,6 +110,11 @@ def layer(name):
     return os.path.join(PACKAGES, "layer-" + name)
 
 
+def triplet():
+    """Returns the distribution's name for this architecture, which the default compiler need not share."""
+    return run("dpkg-architecture", "--query", "DEB_HOST_MULTIARCH").strip()
+
+
 def pack_debs(name, version, out):
     """Packages a release that tools/released has configured, with that release's own packaging files. Returns its source tree and build."""
     build, tree, source = os.path.join(ROOT, "build-released-" + name), out + "/tree", out + "/ashlar-" + version
@@ -123,9 +128,10 @@ def pack_debs(name, version, out):
     # Leave out the packages for plugin authors, because that build has neither the test suites nor the simulator.
     with open(source + "/debian/rules", "a") as rules:
         rules.write("\noverride_dh_missing:\n")
+    # dpkg-shlibdeps must find the distribution's libstdc++, even if a newer compiler has put its own first.
     run("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-check-builddeps", cwd=source,
         env={**os.environ, "ASHLAR_BUILD": build, "ASHLAR_COMPRESSION": "0", "DEB_BUILD_OPTIONS": "noautodbgsym",
-             "DH_OPTIONS": "-pashlar -pashlar-server"})
+             "DH_OPTIONS": "-pashlar -pashlar-server", "LD_LIBRARY_PATH": "/usr/lib/" + triplet()})
     return source, build
 
 
@@ -146,7 +152,7 @@ def pack_released():
     run("sed", "-i", 's, "$root"/usr/libexec/ashlar/[*],,', source + "/packaging/rpm/own_libraries")
     run("tar", "--create", "--gzip", "--directory", out, "--exclude=debian", "--file", source + ".tar.gz", os.path.basename(source))
     macros = {"_topdir": out + "/rpm", "_sourcedir": out, "_rpmdir": out, "_build_name_fmt": "%%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm",
-              "ashlar_build": build, "ashlar_triplet": run("gcc", "-dumpmachine").strip(), "_unpackaged_files_terminate_build": "0",
+              "ashlar_build": build, "ashlar_triplet": triplet(), "_unpackaged_files_terminate_build": "0",
               "_binary_payload": "w1.gzdio"}
     run("rpmbuild", "-bb", *(word for macro in macros.items() for word in ("--define", " ".join(macro))), out + "/ashlar.spec")
     os.rename(out, RELEASED)
