@@ -5,7 +5,7 @@ engine_suite = executable('engine_suite',
   'cost_test.cc', 'many_tables_test.cc', 'read_error_test.cc', 'load_test.cc',
   dependencies: [all_static_plugins, plugin_cores['storage_engine/memory'], plugin_cores['storage_engine/lsm'], faulty_disk, gtest, threads],
   include_directories: include_directories('../../..'), cpp_pch: 'pch/gtest_and_contract.h',
-  install: true, install_dir: suite_dir)
+  override_options: large_units, install: true, install_dir: suite_dir)
 test('contract engine', engine_suite, suite: 'contract', protocol: 'gtest', timeout: 300)
 # The loop and the lanes on real threads: what ThreadSanitizer is for.
 test('threads engine', engine_suite, args: ['--gtest_filter=*Threads*'], suite: 'threads', protocol: 'gtest', timeout: 300)

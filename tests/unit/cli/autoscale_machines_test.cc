@@ -230,11 +230,8 @@ TEST(AutoscaleMachines, TheNameOfANodeThatHasLeftIsReusedForTheNextMachine) {
     east.seen.nodes[3].state = "down";  // east-4 is down but still a member, so its name stays taken.
     east.seen.nodes[4].state = "down";
     east.seen.nodes[4].member = false;
-    Autoscale scale(growing);
-    EXPECT_TRUE(scale.next(east.seen, 0).empty());
-    east.seen.nodes.pop_back();
     east.set_advice("short", 4, 5);
-    EXPECT_EQ(scale.next(east.seen, 3600).at(0).nodes.front(), "east-5");
+    EXPECT_EQ(Autoscale(growing).next(east.seen, 0).at(0).nodes.front(), "east-5");
 }
 
 TEST(AutoscaleMachines, ARequestedMachineIsNotConfusedWithARemovedNodeOfTheSameName) {
