@@ -57,6 +57,12 @@ class Serving(Mixed):
         self.assertEqual((code, altered["per_datacentre"]), (0, {"dc1": 2}))
         # The old node's view of a table may be outdated, so even a data centre without copies must be named.
         self.assertIn(b"delete any copies in dc2", old("table", "alter", "listed", "--replicas", "dc1=1").stderr)
+        self.assertIn(b"more than one replica count", old("table", "alter", "listed", "--replicas", "dc1=2,dc2=0,dc2=2").stderr)
+        # A node that has just restarted would not know of a data centre that has joined meanwhile.
+        with cluster.daemons[1].paused(), cluster.daemons[2].paused(), cluster.daemons[3].paused():
+            cluster.daemons[0].kill()
+            cluster.daemons[0].start()
+            self.assertIn(b"knows all data centres", old("table", "alter", "plain", "--replicas", "dc1=2,dc2=2").stderr)
 
 
 class ClientTokens(Mixed):

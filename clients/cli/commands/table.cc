@@ -11,6 +11,7 @@
 #include "settings/calls.h"
 #include "settings/json.h"
 #include "settings/options.h"
+#include "settings/replica_change.h"
 #include "settings/replica_count.h"
 
 namespace ashlar::cli {
@@ -154,7 +155,7 @@ bool agreed(const std::string& name, Session& session) {
 }
 
 Exit run(const TableChange& change, Session& session) {
-    auto answer = set_table_carefully(session, change);
+    auto answer = set_table_checking_replicas(session, change);
     if (!answer) return session.fail(answer.failure());
     const bool sets_role = change.settings.contains("promoted") || change.settings.contains("mirror-target");
     if (sets_role && !change.create && !settings_of(answer->table).mirror_target) mirror::outwait_last_copies();

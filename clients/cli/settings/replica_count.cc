@@ -1,11 +1,8 @@
 #include "settings/replica_count.h"
 
 #include <algorithm>
-#include <set>
 
-#include "kit/joined.h"
 #include "kit/released_plugins.h"
-#include "kit/setting_text.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli {
@@ -20,22 +17,6 @@ bool is_apart(const thrift::PluginsResponse& found) {
             return (static_cast<std::uint64_t>(card.capabilities) & replicas_per_datacentre) != 0;
         return kit::released_with(PluginKind::replicator, card.name, replicas_per_datacentre);
     });
-}
-
-/// A node before 1.0.0 deletes the copies in every data centre that a list omits, and rejects a count of 0. Its view of
-/// the table may be outdated, so the list must name all data centres. Returns the list without the counts of 0.
-Result<std::string> list_for_old_node(const thrift::StatusResponse& status, Replication asked) {
-    std::set<std::string> omitted;
-    for (const thrift::NodeStanding& node : status.nodes)
-        if (node.member || node.state != "down") omitted.insert(node.datacentre);
-    for (const auto& [datacentre, replicas] : asked.per_datacentre) omitted.erase(datacentre);
-    if (!omitted.empty())
-        return failed(kit::text("the table was not changed, because ", status.name, " runs ", status.version,
-                                " and would delete any copies in ", kit::joined(omitted),
-                                ". Name every data centre, with a count of 0 where the table is to have no copies"));
-    std::erase_if(asked.per_datacentre, [](const auto& one) { return one.second == 0; });
-    if (asked.per_datacentre.empty()) return failed("a table needs at least 1 replica");
-    return kit::Form<Replication>::write(asked);
 }
 
 }  // namespace
@@ -82,26 +63,6 @@ std::string text_of(const std::vector<Copies>& copies) {
         out += std::to_string(some.wanted);
     }
     return out;
-}
-
-Result<thrift::CreateTableResponse> set_table_carefully(Session& session, TableChange change) {
-    Replication asked;
-    const auto list = change.settings.find("replicas");
-    if (change.create || list == change.settings.end() || !kit::Form<Replication>::read(list->second, 0, asked) ||
-        asked.per_datacentre.empty())
-        return set_table(session, change);
-    const auto status = session.admin.ask(Repeat::elsewhere, &Client::status);
-    if (!status) return status.failure();
-    if (status->version.starts_with("0.")) {
-        auto text = list_for_old_node(*status, std::move(asked));
-        if (!text) return text.failure();
-        list->second = std::move(*text);
-    }
-    // The change must not fail over to a node of another release.
-    Common same_node{session.data_route, session.admin_route};
-    same_node.admin.endpoints = {session.admin.where()};
-    Session pinned(same_node, session.out);
-    return set_table(pinned, change);
 }
 
 }  // namespace ashlar::cli

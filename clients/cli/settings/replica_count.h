@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "connection/session.h"
-#include "settings/calls.h"
 
 namespace ashlar::cli {
 
@@ -31,9 +30,5 @@ struct Copies {
 std::vector<Copies> copies_of(const thrift::TableDescription& table, const std::optional<RingNodes>& nodes);
 /// "3", "3 of 4", "dc1=3,dc2=2 of 3"
 std::string text_of(const std::vector<Copies>& copies);
-
-/// Like set_table(), but keeps a node before 1.0.0 from deleting the copies in a data centre that was omitted by
-/// mistake.
-Result<thrift::CreateTableResponse> set_table_carefully(Session& session, TableChange change);
 
 }  // namespace ashlar::cli

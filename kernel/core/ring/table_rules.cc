@@ -81,19 +81,6 @@ Result<void> check_table(const port::Table& table, bool is_serial) {
     return {};
 }
 
-Result<Replication> without_zero_counts(Replication asked) {
-    auto& counts = asked.per_datacentre;
-    if (counts.empty()) return asked;
-    std::ranges::sort(counts);
-    const auto twice = std::ranges::adjacent_find(counts, {}, [](const auto& one) { return View(one.first); });
-    if (twice != counts.end())
-        return fail(Code::invalid_request,
-                    kit::text("data centre '", twice->first, "' has more than one replica count: list it once"));
-    std::erase_if(counts, [](const auto& one) { return one.second == 0; });
-    if (counts.empty()) return fail(Code::invalid_request, "a table needs at least 1 replica");
-    return asked;
-}
-
 Result<void> check_none_omitted(const Ring& ring, const port::Table& now, const Replication& asked) {
     if (asked.per_datacentre.empty()) return {};  // A plain count excludes no data centre.
     const std::set<View> datacentres = storing_datacentres(ring);

@@ -24,10 +24,6 @@ inline bool is_local(const Consistency& level) {
     return level.level == Level::local_one || level.level == Level::local_quorum;
 }
 
-/// Returns the replication that is stored for an operator's setting. A count of 0, as in "west=0", only confirms that a
-/// data centre is to have no replicas, and is left out because replicators and earlier releases reject it.
-Result<Replication> without_zero_counts(Replication asked);
-
 /// Fails if `asked` omits a data centre whose members store the table under `now`, because a name that is misspelt or
 /// forgotten would otherwise delete all copies there. `asked` still has its counts of 0.
 Result<void> check_none_omitted(const Ring& ring, const port::Table& now, const Replication& asked);

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "kit/replica_counts.h"
 #include "kit/setting_text.h"
 #include "test_cluster.h"
 
@@ -53,10 +54,10 @@ TEST_F(TableRules, ADataCentreWithoutCopiesMayBeOmitted) {
 }
 
 TEST_F(TableRules, CountsOfZeroAreNotStored) {
-    EXPECT_EQ(*ring::without_zero_counts(replication("west=0,east=3")), replication("east=3"));
-    EXPECT_EQ(*ring::without_zero_counts(replication("3")), replication("3"));
-    EXPECT_FALSE(ring::without_zero_counts(replication("east=0,west=0")));
-    EXPECT_FALSE(ring::without_zero_counts(replication("east=3,west=0,west=3")));
+    EXPECT_EQ(*kit::without_zero_counts(replication("west=0,east=3")), replication("east=3"));
+    EXPECT_EQ(*kit::without_zero_counts(replication("3")), replication("3"));
+    EXPECT_FALSE(kit::without_zero_counts(replication("east=0,west=0")));
+    EXPECT_FALSE(kit::without_zero_counts(replication("east=3,west=0,west=3")));
 }
 
 TEST_F(TableRules, ALevelThatStopsWorkingInADataCentreNeedsForce) {

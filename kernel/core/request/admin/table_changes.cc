@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "kit/replica_counts.h"
 #include "kit/setting_text.h"
 #include "request/admin/mirror_role.h"
 #include "request/admin/table_rename.h"
@@ -108,7 +109,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
                 kit::text("a serial table needs a durable storage engine, but this node uses ", defaults_.engine));
     }
     fill_in_defaults(table, model != nullptr ? *model->table : defaults_);
-    auto stored = ring::without_zero_counts(table.replication);
+    auto stored = kit::without_zero_counts(table.replication);
     if (!stored) return stored.error();
     table.replication = std::move(*stored);
     if (auto good = ring::check_table(table, is_serial); !good) return good.error();
@@ -199,7 +200,7 @@ Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& s
     if (auto settled = update_mirror_role(*table, state.epoch(), altered); !settled) return settled;
     fill_in_defaults(altered, *table);
     const Replication asked = altered.replication;
-    auto stored = ring::without_zero_counts(asked);
+    auto stored = kit::without_zero_counts(asked);
     if (!stored) return stored.error();
     altered.replication = std::move(*stored);
     if (auto good = ring::check_table(altered, catalogue_.is_serial(altered)); !good) return good;
