@@ -98,12 +98,12 @@ void print_text(const Account& account, const Progress& progress, Output& out) {
                  "use --strict to refuse them");
     }
     if (const Reason& rows = account.findings.possibly_cut_rows; rows.count > 0) {
-        out.line(
-            out.paint(Colour::yellow,
-                      grouped(rows.count) + (rows.count == 1 ? " row" : " rows") + " may be incomplete") +
-            ", " + line_list(rows) +
-            ". The line below is not a whole row, so it may be the rest of the last field. If so, put that field in "
-            "quotes and import the file again, or use --strict to refuse such rows");
+        out.line(out.paint(Colour::yellow,
+                           grouped(rows.count) + (rows.count == 1 ? " row" : " rows") + " may be incomplete") +
+                 ", " + line_list(rows) +
+                 ". The line above or below is not a whole row, so a line break may have split a field. If so, put "
+                 "that field in "
+                 "quotes and import the file again, or use --strict to refuse such rows");
     }
     if (account.seen.repeated() > 0) {
         out.line(out.paint(Colour::yellow, (account.seen.full() ? "at least " : "") + grouped(account.seen.repeated()) +

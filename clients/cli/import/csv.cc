@@ -47,7 +47,7 @@ std::optional<std::string> CsvRows::find_header() {
     CsvLayout layout = csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0);
     if (!layout.flaw.empty()) return layout.flaw;
     splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes);
-    if (columns_.allows_short_rows) splitter_->accept_short_rows();
+    if (columns_.doubtful == CsvColumns::Doubtful::accepted) splitter_->accept_short_rows();
     if (columns_.header_line == 0) lines_.take(layout.header_at);
     return std::nullopt;
 }
@@ -59,7 +59,7 @@ std::optional<std::string> CsvRows::open() {
     if (header->refusal) return "the CSV header is not a valid row: " + header->refusal->reason;
     header_line_ = header->line;
     if (auto flaw = take_names(header->fields)) return flaw;
-    return splitter_->expect_columns(names_.size(), sample_bytes);
+    return splitter_->expect_columns(names_.size(), header->fields.size(), sample_bytes);
 }
 
 std::optional<std::string> CsvRows::take_names(const std::vector<std::string>& names) {
@@ -185,13 +185,14 @@ bool CsvRows::is_header(const std::vector<std::string>& fields) const {
 Found CsvRows::next() {
     auto piece = splitter_->next();
     for (; piece && is_header(piece->fields); piece = splitter_->next()) repeated_headers_.add(piece->line);
-    if (piece && piece->omits_empty_fields && !columns_.is_strict) piece->fields.resize(names_.size());
+    const bool is_strict = columns_.doubtful == CsvColumns::Doubtful::refused;
+    if (piece && piece->omits_empty_fields && !is_strict) piece->fields.resize(names_.size());
     Found out;
     if (piece && lines_.trouble().empty())
         out = piece->refusal ? refuse(piece->refusal->reason, piece->refusal->detail) : record_of(piece->fields);
-    if (out.kind == Found::Kind::record && piece->may_be_cut && columns_.is_strict)
-        out = refuse("row whose last field may continue on the next line",
-                     "put a field that has a line break in quotes, or correct the next line");
+    if (out.kind == Found::Kind::record && piece->may_be_cut && is_strict)
+        out = refuse("row that may have been split by a line break",
+                     "put a field that has a line break in quotes, or correct the line above or below");
     if (out.kind == Found::Kind::record) {
         const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
         if (std::ranges::any_of(piece->fields, has_backslash)) with_backslashes_.add(piece->line);

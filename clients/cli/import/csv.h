@@ -23,8 +23,8 @@ struct CsvColumns {
     bool any_bytes = false;                ///< fields need not be UTF-8
     std::optional<bool> has_escapes = {};  ///< Whether a backslash is an escape character, if the user has said so.
     MoreFields more = {};
-    bool is_strict = false;          ///< Refuse every row that may be incomplete.
-    bool allows_short_rows = false;  ///< The user has said that the file omits empty last fields.
+    /// What happens to a row that may be incomplete. By default, it is judged by the rows around it.
+    enum class Doubtful { judged, refused, accepted } doubtful = Doubtful::judged;
 };
 
 class CsvRows : public Reader {

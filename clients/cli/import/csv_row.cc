@@ -45,6 +45,7 @@ void CsvRow::consume_content(std::string_view text) {
         } else if (at_ == At::closed) {
             at_ = At::broken;
         } else if (at_ == At::begin && c == '"') {
+            begins_in_quotes_ = begins_in_quotes_ || fields_.size() == 1;
             text.remove_prefix(1);
             at_ = At::quoted;
         } else {

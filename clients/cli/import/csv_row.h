@@ -25,6 +25,8 @@ public:
     /// Whether a closing quote was followed by something other than a delimiter.
     bool broken() const { return at_ == At::broken; }
     bool is_complete() const { return !open() && !broken(); }
+    /// Whether the first field begins with a quote, so that it cannot be the rest of the previous line.
+    bool begins_in_quotes() const { return begins_in_quotes_; }
     /// Whether the last field ends with a closing quote, so that the next line cannot belong to it.
     bool ends_in_quotes() const { return at_ == At::closed; }
     /// Whether an unquoted field contains this character, and it was no part of an escape.
@@ -43,6 +45,7 @@ private:
     char delimiter_;
     bool blanks_between_;
     Escapes escapes_;
+    bool begins_in_quotes_ = false;
     bool has_unquoted_quote_ = false, has_unquoted_backslash_ = false, has_unquoted_return_ = false;
     At at_ = At::begin;
     std::vector<std::string> fields_{1};

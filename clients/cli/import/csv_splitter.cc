@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bitset>
 #include <cctype>
+#include <map>
 
 #include "import/csv_layout.h"
 
@@ -30,9 +31,13 @@ std::bitset<128> signs_of(std::string_view text) {
 
 /// Whether the first fields of two rows look like values of one column, such as two IDs, dates or e-mail addresses.
 /// Mere words do not, because the rest of a text looks the same.
+bool are_alike(std::string_view one, std::string_view other) {
+    const auto signs = signs_of(one);
+    return signs == signs_of(other) && (signs & ~signs_of(" ")).any();
+}
+
 bool begin_alike(const CsvRow& one, const CsvRow& other) {
-    const auto signs = signs_of(one.fields().front());
-    return signs == signs_of(other.fields().front()) && (signs & ~signs_of(" ")).any();
+    return are_alike(one.fields().front(), other.fields().front());
 }
 
 }  // namespace
@@ -111,13 +116,13 @@ bool CsvSplitter::is_short(const CsvRow& row) const {
 /// supply exactly the fields that `beginning` lacks. It is 0 if there are none or if another short row follows them.
 std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t at) {
     std::size_t fields = beginning.fields().size(), bytes = 0;
-    while (fields < columns_ && bytes < broken_row_bytes_max) {
+    while (fields < width_ && bytes < broken_row_bytes_max) {
         const Span part = parse(at + bytes, assumed_escapes());
         if (part.bytes == 0 || !part.row.is_complete()) return 0;
         fields += part.row.fields().size() - 1;
         bytes += part.bytes;
     }
-    return fields == columns_ && !is_short(parse(at + bytes, assumed_escapes()).row) ? bytes : 0;
+    return fields == width_ && !is_short(parse(at + bytes, assumed_escapes()).row) ? bytes : 0;
 }
 
 /// Judges the short row that ends `at` bytes ahead. Programs that omit empty last fields do so in many rows, so a
@@ -145,18 +150,28 @@ std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row,
 /// Call this after taking `row`. A line break in its unquoted last field would leave a next line that is not a whole
 /// row. That line is a row of its own, however, if it has several fields and begins as `row` does.
 bool CsvSplitter::may_continue(const CsvRow& row) {
-    if (row.ends_in_quotes() || columns_ < 2) return false;
+    if (row.ends_in_quotes() || width_ < 2 || row.fields().size() > std::max(columns_, width_ - 1)) return false;
     for (std::size_t at = 0; at < broken_row_bytes_max;) {
         // This test saves parsing most rows twice.
         const std::string_view line = lines_.peek_line(at);
         const auto fields = static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1;
-        if (line.empty() || (fields == columns_ && !line.contains('"'))) break;
+        if (line.empty() || (fields == width_ && !line.contains('"'))) break;
         const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
-        if (!next.row.is_complete() || !is_blank(next))
-            return !fits(next.row) && (next.row.fields().size() == 1 || !begin_alike(row, next.row));
         at += next.bytes;
+        if (next.row.is_complete() && is_blank(next)) continue;
+        const std::size_t next_fields = next.row.fields().size();
+        const bool is_whole =
+            fits(next.row) && (row.fields().size() + next_fields - 1 > width_ || next.row.begins_in_quotes());
+        return !is_whole && (next_fields == 1 || !begin_alike(row, next.row));
     }
     return false;
+}
+
+/// A line break in an unquoted first field leaves a rest that has all columns. So does any line break if the lines end
+/// with enough delimiters. A row that begins as the whole rows do is not taken for such a rest.
+bool CsvSplitter::may_be_rest(const CsvRow& row) const {
+    return open_fields_ > 0 && fits(row) && open_fields_ + row.fields().size() - 1 <= width_ &&
+           !row.begins_in_quotes() && !are_alike(whole_beginning_, row.fields().front());
 }
 
 bool CsvSplitter::fits(const CsvRow& row) const {
@@ -198,13 +213,20 @@ std::size_t CsvSplitter::rest_of_broken_row() {
     return end;
 }
 
-std::optional<std::string> CsvSplitter::expect_columns(std::size_t count, std::size_t sample_bytes) {
-    columns_ = count;
+std::optional<std::string> CsvSplitter::expect_columns(std::size_t count, std::size_t header_fields,
+                                                       std::size_t sample_bytes) {
+    columns_ = width_ = count;
     std::size_t rows = 0;
+    std::map<std::size_t, std::size_t> rows_by_width{{header_fields, 1}};
     for (std::size_t at = 0; at < sample_bytes && lines_.ahead(at + 1).size() > at; ++rows) {
         const Span span = interpret(at);
         at += span.row.is_complete() ? span.bytes : span.first_line_bytes;
+        if (!fits(span.row)) continue;
+        ++rows_by_width[span.row.fields().size()];
+        whole_beginning_ = span.row.fields().front();
     }
+    for (const auto& [width, found] : rows_by_width)
+        if (2 * found > rows) width_ = width;
     // A few such rows may just be damaged, and are refused one by one.
     if (escaped_rows_ * 10 <= rows) return std::nullopt;
     return std::string("quotes seem to be escaped with backslashes: ") + escape_advice;
@@ -215,6 +237,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     Piece out{lines_.number()};
     Line line;
     if (lines_.offset() < doubtful_end_) {
+        open_fields_ = 0;
         if (!lines_.next(line) || line.content().empty()) return std::nullopt;
         out.refusal = {"line that may be part of an earlier damaged row", ""};
         return out;
@@ -239,7 +262,13 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
         out.refusal = {"it contains a carriage return, so the file seems to have mixed line ends", ""};
     if (out.refusal) return out;
     if (is_blank(span)) return std::nullopt;
-    if (!is_short(span.row)) {
+    const std::size_t fields = span.row.fields().size();
+    const bool is_continued = may_continue(span.row), is_rest = may_be_rest(span.row);
+    out.may_be_cut = is_continued || is_rest;
+    open_fields_ = fields < width_ && !span.row.ends_in_quotes() ? fields : 0;
+    if (fields >= width_ && !is_rest) whole_beginning_ = span.row.fields().front();
+    // A row that lacks only the delimiters at its end counts as short if the next lines supply them.
+    if (!is_short(span.row) && !(is_continued && fits(span.row) && rest_of_split_row(span.row, 0) > 0)) {
         ++whole_rows_;
     } else if (const auto rest = rest_if_damaged(span.row, 0)) {
         doubtful_end_ = lines_.offset() + *rest;
@@ -251,7 +280,6 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
         out.omits_empty_fields = met_short_row_ = true;
         whole_rows_ = 0;
     }
-    out.may_be_cut = may_continue(span.row);
     out.fields = std::move(span.row).fields();
     return out;
 }

@@ -21,16 +21,16 @@ public:
         std::vector<std::string> fields = {};
         std::optional<Refusal> refusal = {};
         bool omits_empty_fields = false;  ///< The row is short, and nothing suggests that it is damaged.
-        bool may_be_cut = false;          ///< The next line may be the rest of the row's last field.
+        bool may_be_cut = false;          ///< The row may be a part of one that a line break has split.
     };
 
     /// `has_escapes` says whether a backslash is an escape character, and is empty if the user has not said.
     CsvSplitter(Lines& lines, char delimiter, bool blanks_between, std::optional<bool> has_escapes)
         : lines_(lines), delimiter_(delimiter), blanks_between_(blanks_between), has_escapes_(has_escapes) {}
 
-    /// Call this after the header, with its number of columns. It examines the first rows, and returns an error
-    /// message if so many of them need escapes that the user has to decide about them.
-    std::optional<std::string> expect_columns(std::size_t count, std::size_t sample_bytes);
+    /// Call this after the header, with the numbers of its named columns and of all its fields. It examines the first
+    /// rows, and returns an error message if so many of them need escapes that the user has to decide about them.
+    std::optional<std::string> expect_columns(std::size_t count, std::size_t header_fields, std::size_t sample_bytes);
     /// From now on, takes every short row to omit empty last fields, whatever the rows around it suggest.
     void accept_short_rows() { accepts_short_rows_ = true; }
     /// Returns the next row that has any content, or nothing at the end of the input.
@@ -61,6 +61,7 @@ private:
     std::size_t rest_of_split_row(const CsvRow& beginning, std::size_t at);
     std::optional<std::size_t> rest_if_damaged(const CsvRow& short_row, std::size_t at);
     bool may_continue(const CsvRow& row);
+    bool may_be_rest(const CsvRow& row) const;
     bool fits(const CsvRow& row) const;
     bool may_have_swallowed_rows(const Span& span);
     std::size_t rest_of_broken_row();
@@ -70,7 +71,11 @@ private:
     char delimiter_;
     bool blanks_between_;
     std::optional<bool> has_escapes_;
-    std::size_t columns_ = 0;         ///< This is 0 until the header has been read.
+    std::size_t columns_ = 0;  ///< This is 0 until the header has been read.
+    /// How many fields most rows have. It exceeds `columns_` if the lines end with delimiters.
+    std::size_t width_ = 0;
+    std::size_t open_fields_ = 0;  ///< The fields of the previous row if the next one may continue it, and otherwise 0.
+    std::string whole_beginning_;  ///< The first field of a recent row that had the usual width.
     std::uint64_t doubtful_end_ = 0;  ///< The lines before this offset may belong to a damaged row.
     std::size_t escaped_rows_ = 0;    ///< Counts the rows that only escapes make valid.
     bool escapes_only_in_quotes_ = false;

@@ -50,7 +50,7 @@ struct Found {
     bool ignores_expiry = false;           ///< Its TTL or expiry time cannot be applied, so it never expires.
     bool has_long_ttl = false;             ///< Its TTL is so long that it may have been meant as a time.
     bool is_short = false;                 ///< It is a CSV row whose missing last fields were taken to be empty.
-    bool may_be_cut = false;               ///< It is a CSV row whose last field may continue on the next line.
+    bool may_be_cut = false;               ///< It is a CSV row that may be a part of one that a line break has split.
     bool is_item = false;                  ///< It comes from a DynamoDB export, in which every key is unique.
     std::uint64_t line = 0;                ///< where it begins, counted from 1
     std::uint64_t end_offset = 0;          ///< of the byte behind it

@@ -26,6 +26,11 @@ bool is_empty_input(Lines& lines) {
     return head.size() < most && json_trimmed(head).empty() && lines.trouble().empty();
 }
 
+CsvColumns::Doubtful doubtful_rows(const Import& wanted) {
+    if (wanted.allow_short_rows) return CsvColumns::Doubtful::accepted;
+    return wanted.strict ? CsvColumns::Doubtful::refused : CsvColumns::Doubtful::judged;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<SourceText>> SourceText::open(const Import& wanted) {
@@ -116,8 +121,7 @@ Result<Done> SourceText::open_reader(std::size_t entry_bytes_max, const std::str
     if (format_ != "csv") return Done{};
     auto rows = std::make_unique<CsvRows>(
         *lines_, CsvColumns{wanted_.key_field, wanted_.value_column, wanted_.delimiter, wanted_.header_line,
-                            wanted_.encoding == any_bytes, has_escapes, more,
-                            wanted_.strict && !wanted_.allow_short_rows, wanted_.allow_short_rows});
+                            wanted_.encoding == any_bytes, has_escapes, more, doubtful_rows(wanted_)});
     const auto flaw = rows->open();
     if (flaw) return failed(wanted_.file + ": " + (lines_->trouble().empty() ? *flaw : lines_->trouble()));
     reader_ = std::move(rows);

@@ -220,13 +220,24 @@ TEST(Csv, ASingleSplitRowIsRefusedEvenIfItsRestBeginsLikeARow) {
 }
 
 TEST(Csv, AStrictImportRefusesTheRowAboveALineThatMayBeItsRest) {
-    const CsvColumns strict{.key = "id", .value = "note", .is_strict = true};
-    const std::string cut = "!row whose last field may continue on the next line";
+    const CsvColumns strict{.key = "id", .value = "note", .doubtful = CsvColumns::Doubtful::refused};
+    const std::string cut = "!row that may have been split by a line break";
     EXPECT_EQ(read_csv("id,note\n1,He said:\n\"never\" and left\n2,x\n", strict).front(), cut);
     EXPECT_EQ(read_csv("id,note\n1,x\n2,a,b\n", strict).front(), "1=x");
     for (const std::string line : {"sep=;", "SEP=;", "\"sep=;\""})
         EXPECT_EQ(read_csv(line + "\nid;n;note\n1;7;x\n" + line + "\nid;n;note\n2;7;y\n", strict),
                   (Texts{"1=x", "2=y"}));
+}
+
+TEST(Csv, ARowThatLacksTheDelimiterAtItsEndIsRefusedOnlyIfTheNextLineSuppliesIt) {
+    const auto count_refused = [](const std::string& odd_lines) {
+        std::string text = "key,value,\n";
+        for (int i = 0; i < 200; ++i) text += i == 50 ? odd_lines : std::to_string(i) + ",x,\n";
+        return std::ranges::count_if(read_csv(text), [](const std::string& one) { return one.starts_with('!'); });
+    };
+    EXPECT_EQ(count_refused("50,first\nsecond,\n"), 2);
+    EXPECT_EQ(count_refused("50,first\n"), 0);
+    EXPECT_EQ(count_refused("500,first\n501,second\n"), 0);
 }
 
 TEST(Csv, AFileWhoseLinesAreMostlyFragmentsIsNotTakenForOneColumn) {

@@ -1,5 +1,6 @@
 // Generates CSV and JSON files with damaged records in random places, and checks that a reader accounts for all of
 // them: each record is either read exactly, or refused on one of its own lines, and nothing else is read as a record.
+#include <array>
 #include <map>
 #include <random>
 #include <set>
@@ -225,6 +226,10 @@ TEST(DamagedInput, EveryCsvRowIsReadExactlyOrRefusedWithItsLine) {
     }
 }
 
+CsvColumns::Doubtful doubtful_rows(bool is_strict) {
+    return is_strict ? CsvColumns::Doubtful::refused : CsvColumns::Doubtful::judged;
+}
+
 /// Removes a delimiter, or everything from a delimiter on.
 std::string damaged_short_row(std::mt19937& chance, std::string row) {
     const std::size_t delimiter = row.find(',', chance() % row.rfind(','));
@@ -239,7 +244,8 @@ TEST(DamagedInput, ACsvRowThatHasLostADelimiterOrItsEndIsRefused) {
         DamagedFile file{"id,text,n,unit\n", {}};
         for (int i = 0, last_damaged = -200; i < 400; ++i) {
             const std::string key = "k" + std::to_string(i);
-            std::string row = key + ",tea,7,\"cups\"";  // A quoted last field cannot continue in a damaged row.
+            // A strict import also refuses a row whose unquoted last field may continue in the damaged one.
+            std::string row = key + (is_strict ? ",tea,7,\"cups\"" : ",tea,7,cups");
             const bool is_damaged = i - last_damaged > (is_strict ? 1 : 101) && chance() % 20 == 0;
             if (is_damaged) last_damaged = i;
             if (is_damaged) row = damaged_short_row(chance, key + ",tea,7,cups");
@@ -248,7 +254,7 @@ TEST(DamagedInput, ACsvRowThatHasLostADelimiterOrItsEndIsRefused) {
         }
         SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
         Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
-        CsvRows reader(lines, {.key = "id", .value = "text", .is_strict = is_strict});
+        CsvRows reader(lines, {.key = "id", .value = "text", .doubtful = doubtful_rows(is_strict)});
         ASSERT_EQ(reader.open(), std::nullopt);
         expect_accounted_for(file, reader, true, true);
     }
@@ -290,8 +296,9 @@ TEST(DamagedInput, ACsvRowWithALineBreakInItsLastFieldIsListedOrWithStrictRefuse
         }
         SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
         Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
-        CsvRows reader(lines,
-                       {.key = "id", .value = "text", .delimiter = ',', .header_line = 1, .is_strict = is_strict});
+        CsvRows reader(
+            lines,
+            {.key = "id", .value = "text", .delimiter = ',', .header_line = 1, .doubtful = doubtful_rows(is_strict)});
         ASSERT_EQ(reader.open(), std::nullopt);
         if (is_strict) {
             expect_accounted_for(file, reader, true, false);
@@ -300,6 +307,53 @@ TEST(DamagedInput, ACsvRowWithALineBreakInItsLastFieldIsListedOrWithStrictRefuse
         for (Found found; (found = reader.next()).kind != Found::Kind::end;)
             if (found.may_be_cut) listed.insert(found.line);
         EXPECT_EQ(listed, cut_lines);
+    }
+}
+
+/// Returns a file in which line breaks have split the words of random fields. Its lines end with `ending`.
+DamagedFile file_with_split_fields(std::mt19937& chance, const std::string& ending) {
+    const std::size_t columns = 2 + chance() % 3;
+    const bool has_ids = chance() % 2 == 0;
+    DamagedFile file{std::string("id,text,a,b").substr(0, 3 + 2 * columns) + (chance() % 2 == 0 ? ending : "") + "\n",
+                     {}};
+    const auto word = [](std::size_t n) {
+        return std::string{'w', static_cast<char>('a' + n / 26), static_cast<char>('a' + n % 26)};
+    };
+    for (std::size_t row = 0, rows = 20 + chance() % 200; row < rows; ++row) {
+        std::vector<std::string> fields(columns, "tea");
+        fields[0] = has_ids ? std::to_string(row) : word(row);
+        const bool is_damaged = row > 0 && file.may_damage_next() && chance() % 20 == 0;
+        if (is_damaged)
+            fields[chance() % columns] += one_of(chance, std::array{"\n", "\n\n", "\nor\n"}) + ("x" + word(row));
+        std::string text = fields[0];
+        for (std::size_t i = 1; i < columns; ++i) text += "," + fields[i];
+        file.add({fields[0], fields[1], is_damaged}, text + ending);
+        file.text += "\n";
+    }
+    return file;
+}
+
+TEST(DamagedInput, NoPartOfACsvRowIsStoredSilentlyWhereverALineBreakHasSplitIt) {
+    for (unsigned seed = 0; seed < 4 * damaged_input_seeds && !HasFailure(); ++seed) {
+        std::mt19937 chance(seed);
+        const DamagedFile file = file_with_split_fields(chance, one_of(chance, std::array{"", ",", ",,,"}));
+        SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
+        const bool is_strict = seed % 2 == 0;
+        Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
+        CsvRows reader(lines, {.key = "id", .value = "text", .doubtful = doubtful_rows(is_strict)});
+        ASSERT_EQ(reader.open(), std::nullopt);
+        if (is_strict) {
+            expect_accounted_for(file, reader, false, false);
+            continue;
+        }
+        for (Found found; (found = reader.next()).kind != Found::Kind::end;) {
+            const auto& meant = *std::ranges::lower_bound(file.records, found.line, {}, &DamagedFile::Meant::last_line);
+            if (!meant.is_damaged) {
+                ASSERT_EQ(found.kind, Found::Kind::record) << "line " << found.line;
+            } else if (found.kind == Found::Kind::record) {
+                ASSERT_TRUE(found.is_short || found.may_be_cut) << "line " << found.line;
+            }
+        }
     }
 }
 
