@@ -429,6 +429,13 @@ struct AutoscaleNote {
   /** Seconds since 1970, by the autoscaler's clock. */
   4: i64 written_s
 }
+/** A machine name that an autoscaler is using. Nodes pass it on to the other autoscalers (since 1.0.0). */
+struct MachineClaim {
+  1: string name
+  /** True if the machine has been requested. Otherwise it is being released or kept, and its name must not be reused. */
+  2: bool is_requested
+  3: i32 lasts_s
+}
 /** Plans, starts, controls or inspects a change of the ring. The lists apply to the action "plan". */
 struct ChangeRingRequest {
   /**
@@ -438,6 +445,7 @@ struct ChangeRingRequest {
    * "pause" and "resume" control rebalancing, and "cancel" moves the partitions back.
    * "advice" reports how many nodes are needed, and "note" stores `autoscale` on the node.
    * "targets" makes `rules` the node's default for `autoscale.lasts_s` seconds, and 0 withdraws them (since 1.0.0).
+   * "claims" replaces the claims of `autoscaler` on the node with `claims` (since 1.0.0).
    */
   1: string action
   /**
@@ -484,6 +492,9 @@ struct ChangeRingRequest {
    * before 0.10.0 ignores this field, and does not set partitions_then in its response.
    */
   18: optional i32 partitions
+  /** For "claims" and "advice": an ID that the autoscaler chooses when it starts. */
+  19: optional string autoscaler
+  20: optional list<MachineClaim> claims
 }
 /**
  * One node before ("now") and after ("then") a plan. Shares are relative to one copy of all data, and sizes are
@@ -586,6 +597,8 @@ struct ChangeRingResponse {
   42: optional i64 measured_bytes_per_second
   /** Present if `seconds` rests on this assumed rate, because none has been measured. */
   43: optional i64 assumed_bytes_per_second
+  /** From "advice": the claims of all autoscalers except the one that asks. */
+  44: optional list<MachineClaim> claims
 }
 struct DescribeTablesRequest {
   /** Empty for all tables. */

@@ -78,17 +78,20 @@ Result<void> read_capacity_rules(const thrift::CapacityRules& from, CapacityRule
 Result<void> read_ring_request(const thrift::ChangeRingRequest& from, RingRequest& into) {
     using Action = RingRequest::Action;
     constexpr std::pair<View, Action> actions[] = {
-        {"status", Action::status}, {"plan", Action::plan},     {"commit", Action::commit},
-        {"pause", Action::pause},   {"resume", Action::resume}, {"cancel", Action::cancel},
-        {"advice", Action::advice}, {"note", Action::note},     {"targets", Action::targets}};
+        {"status", Action::status},   {"plan", Action::plan},     {"commit", Action::commit}, {"pause", Action::pause},
+        {"resume", Action::resume},   {"cancel", Action::cancel}, {"advice", Action::advice}, {"note", Action::note},
+        {"targets", Action::targets}, {"claims", Action::claims}};
     const auto action = std::ranges::find(actions, View(from.action), &std::pair<View, Action>::first);
     if (action == std::end(actions))
         return fail(Code::invalid_request,
                     kit::text("action '", View(from.action).substr(0, 32),
-                              "' is not status, plan, commit, pause, resume, cancel, advice, note or targets"));
+                              "' is not status, plan, commit, pause, resume, cancel, advice, note, targets or claims"));
     into.action = action->second;
     into.note = {from.autoscale.sentences, seconds(from.autoscale.lasts_s), from.autoscale.memory,
                  from.autoscale.written_s};
+    into.autoscaler = from.autoscaler;
+    for (const thrift::MachineClaim& claim : from.claims)
+        into.claims.push_back({claim.name, claim.is_requested, seconds(claim.lasts_s)});
     if (from.__isset.rules)
         if (auto taken = read_capacity_rules(from.rules, into.rules.emplace()); !taken) return taken;
     into.join = from.join;
@@ -180,6 +183,13 @@ void fill_ring(const RingReport& report, thrift::ChangeRingResponse& answer) {
     for (const HotKeyReport& hot : report.hot_keys) answer.hot_keys.push_back(described(hot));
     for (const CapacityAdvice& advice : report.advice) answer.advice.push_back(thrift_advice(advice));
     answer.__isset.advice = !report.advice.empty();
+    for (const MachineClaim& claim : report.claims) {
+        thrift::MachineClaim& one = answer.claims.emplace_back();
+        one.name = claim.name;
+        one.is_requested = claim.is_requested;
+        one.lasts_s = static_cast<std::int32_t>(claim.lasts.us / seconds(1).us);
+    }
+    answer.__isset.claims = !report.claims.empty();
     answer.autoscale.sentences = report.note.sentences;
     answer.autoscale.memory = report.note.memory;
     answer.autoscale.written_s = report.note.written_s;

@@ -71,6 +71,13 @@ struct AutoscaleNote {
     std::int64_t written_s = 0;  ///< When the note was written, by the autoscaler's clock. 0 if there is no note.
 };
 
+/// A machine name that an autoscaler is using.
+struct MachineClaim {
+    std::string name;
+    bool is_requested = false;  ///< Otherwise the name must not be given to a new machine.
+    Duration lasts{0};
+};
+
 /// Whether advice in this state is shown to an operator who did not ask for it. This excludes transient states, and
 /// problems that `ashlar status` already reports, such as a node that is down.
 constexpr bool is_for_operators(CapacityAdvice::State state) {

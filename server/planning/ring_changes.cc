@@ -319,9 +319,14 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
         case Action::targets:
             capacity_.follow(asked.rules.value_or(CapacityRules{}), turn.now.steady, asked.note.lasts);
             return send_report(turn, request, status());
+        case Action::claims:
+            if (auto kept = claims_.replace(asked.autoscaler, asked.claims, turn.now.steady); !kept)
+                return port::refuse(turn, request.ticket, kept.error());
+            return send_report(turn, request, status());
         case Action::advice:
             RingReport report = status();
             report.advice = capacity_.advice(asked.rules.value_or(capacity_.rules_in_use()));
+            report.claims = claims_.of_others(asked.autoscaler, turn.now.steady);
             return send_report(turn, request, report);
     }
 }

@@ -18,6 +18,7 @@
 #include "node/interfaces.h"
 #include "server/planning/agreement_check.h"
 #include "server/planning/capacity_watch.h"
+#include "server/planning/machine_claims.h"
 #include "server/planning/move_estimate.h"
 #include "server/planning/named_edits.h"
 #include "server/planning/named_machines.h"
@@ -85,6 +86,7 @@ private:
     const balance::RingMover& mover_;
     balance::LoadSurvey& survey_;
     CapacityWatch& capacity_;
+    MachineClaims claims_;
     access::Guard& guard_;
     const tables::Catalogue& catalogue_;
     std::deque<Planned> planned_;  ///< The remembered plans, oldest first.

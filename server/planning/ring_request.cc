@@ -33,6 +33,8 @@ port::Need need_of(const RingRequest& ring) {
             return {kit::right::operate, "store the autoscaler's status"};
         case RingRequest::Action::targets:
             return {kit::right::operate, "store the autoscaler's targets"};
+        case RingRequest::Action::claims:
+            return {kit::right::operate, "store the autoscaler's claims on machine names"};
         case RingRequest::Action::cancel:
             break;
     }

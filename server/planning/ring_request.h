@@ -25,6 +25,7 @@ struct RingRequest {
         advice,   ///< Reports how many nodes the traffic needs.
         note,     ///< Stores the autoscaler's note.
         targets,  ///< Makes the node advise by the autoscaler's rules.
+        claims,   ///< Replaces the autoscaler's claims on machine names.
     };
     Action action = Action::status;
     // The changes to plan. A node is given by its name or its ID in hex, and a whole machine by kit::machine_word().
@@ -46,7 +47,9 @@ struct RingRequest {
     std::uint64_t plan = 0;  ///< The ID of the plan to commit.
     /// For Action::targets, and for Action::advice, which otherwise follows the rules in use.
     std::optional<CapacityRules> rules;
-    AutoscaleNote note;  ///< For Action::note. Action::targets reads only `lasts`.
+    AutoscaleNote note;      ///< For Action::note. Action::targets reads only `lasts`.
+    std::string autoscaler;  ///< For Action::claims and Action::advice, the ID of the autoscaler that asks.
+    std::vector<MachineClaim> claims;
 };
 
 struct ChangeRing {
@@ -126,6 +129,7 @@ struct RingReport {
     std::string waits_for;
     std::vector<std::string> waiting;    ///< The names of the nodes that are waiting to join.
     std::vector<CapacityAdvice> advice;  ///< The result of Action::advice.
+    std::vector<MachineClaim> claims;    ///< For Action::advice, the claims of the other autoscalers.
     AutoscaleNote note;
 };
 

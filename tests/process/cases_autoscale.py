@@ -156,6 +156,34 @@ int clock_gettime(clockid_t which, struct timespec* time) {
 """
 
 
+class TwoAutoscalers(ScalingCluster):
+    def test_a_name_is_not_reused_while_the_remove_command_of_another_autoscaler_runs(self):
+        script, began, resume = shlex.quote(SCRIPT), self.workspace.file("began"), self.workspace.file("resume")
+        for name in "node-1", "node-2":
+            self.addCleanup(subprocess.run, [SCRIPT, "remove"], env={**self.environment, "ASHLAR_NODE": name}, check=False)
+
+        def start(least, remove):
+            return self.run_autoscale(
+                "--max-nodes", "4", "--min-nodes", least, "--target-load", "100", "--target-disk", "95", "--scale-up-after", "2s",
+                "--scale-down-after", "5s", "--machine-time", "0s", "--every", "1", "--add-command", script + " add", "--remove-command", remove,
+                BEGAN=began, RESUME=resume)
+
+        start("4", script + " remove")
+        wait_until("a fourth member", lambda: "node-1" in self.members(), 3 * PATIENCE_S)
+        self.end_autoscale()
+        # This command stops the machine, and much later deletes whatever has that name.
+        start("3", f'{script} remove; touch "$BEGAN"; until [ -e "$RESUME" ]; do sleep 0.2; done; {script} remove; rm "$BEGAN"')
+        wait_until("the release", lambda: os.path.exists(began), 3 * PATIENCE_S)
+        wait_until("gossip notices", lambda: all(node.member or node.state == "down" for node in self.cluster.status(0).nodes))
+        self.admin = self.cluster.daemons[1].admin_endpoint
+        start("4", script + " remove")
+        wait_until("a fourth member", lambda: len(self.members()) == 4, 3 * PATIENCE_S)
+        with open(resume, "w", encoding="utf-8"):
+            wait_until("the end of the release", lambda: not os.path.exists(began))
+        self.assertEqual(self.members(), ["n1", "n2", "n3", "node-2"])
+        self.assertEqual(os.listdir(self.workspace.file("nodes")), ["node-2"])
+
+
 class AutoscaleWithZonesThatFail(ScalingCluster):
     """Each of the three nodes is in its own rack, which stands for a cloud zone. The add command fails in the first rack, and
     succeeds in the second without ever starting a node."""

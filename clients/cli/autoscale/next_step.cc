@@ -27,11 +27,6 @@ std::string units_text(const thrift::CapacityAdvice& advice, std::int32_t count)
     return std::to_string(count) + (advice.counts_machines ? " machine" : " node") + (count == 1 ? "" : "s");
 }
 
-Step remove_step(const std::string& name, const Place& where, std::string sentence) {
-    const bool is_own = kit::is_given_name(name, where.first);
-    return {Step::Kind::remove, where.first, where.second, {name}, "", is_own, std::move(sentence)};
-}
-
 /// Says what must happen to the running machines of removed nodes before others can take their place.
 std::string advice_on_idle(const Seen& seen, std::vector<std::string> idle) {
     const std::string all = kit::joined(idle);
@@ -75,8 +70,15 @@ Step Autoscale::added(const std::string& node, bool well, const std::string& how
 }
 
 void Autoscale::returned(const std::string& node, bool well, std::int64_t now) {
+    releasing_.erase(node);
     machines_.returned(node, well, now);
     removed_.released(node, well);
+}
+
+Claims Autoscale::claims() const {
+    Claims out{machines_.awaited(), releasing_};
+    for (const auto& [name, kept] : removed_.record().kept) out.reserved.insert(name);
+    return out;
 }
 
 void Autoscale::recall(Memory memory) {
@@ -134,6 +136,23 @@ bool Autoscale::cancel_removal(const Seen& seen, std::vector<Step>& out) {
     return false;
 }
 
+bool Autoscale::is_reserved(const Seen& seen, const std::string& name) const {
+    return releasing_.contains(name) || seen.others.reserved.contains(name);
+}
+
+/// Prefers a name that another autoscaler has requested, so that the two requests result in one machine.
+std::string Autoscale::name_to_request(const Seen& seen, const std::string& datacentre) const {
+    Claims own = claims();
+    std::set<std::string> taken = seen.others.reserved;
+    taken.merge(own.requested);
+    taken.merge(own.reserved);
+    taken.merge(machines_.set_aside());
+    for (const std::string& name : seen.others.requested)
+        if (kit::is_given_name(name, datacentre) && !taken.contains(name) && !is_in_use(seen, name)) return name;
+    taken.merge(removed_.reserved_names());
+    return free_name(seen, datacentre, taken);
+}
+
 /// Requests machines if fewer nodes are waiting than are needed. Returns whether any requested machine has yet to
 /// appear.
 bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, const Lack& lack, std::size_t waiting,
@@ -149,17 +168,14 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
     for (; waiting + coming < std::min(lack.nodes, lack.machines); ++coming) {
         const std::optional<Place> where = machines_.place(seen, advice.datacentre, lack.where, now);
         if (!where) break;
-        std::set<std::string> taken = removed_.reserved_names();
-        taken.merge(machines_.awaited());
-        taken.merge(machines_.set_aside());
-        std::string name = free_name(seen, advice.datacentre, taken, removed_.recent_names(), rules_.most);
+        std::string name = name_to_request(seen, advice.datacentre);
         // A broken machine is one whose node never appeared. If the broken machines use up the rest of --max-nodes,
         // request one of their names again instead of a new name. The add command then starts a machine only if the
         // operator has stopped the broken one, so the limit is never exceeded.
         const std::vector<std::string> broken = machines_.unreturned(advice.datacentre);
         if (waiting + coming + broken.size() >= lack.machines) {
             name = broken.front();
-            if (machines_.is_given_back(name)) break;
+            if (machines_.is_given_back(name) || is_reserved(seen, name) || seen.others.requested.contains(name)) break;
         }
         machines_.order(name, *where, now);
         Step step;
@@ -187,7 +203,7 @@ std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& se
                (!twins_.contains(node.name) || now - twins_.at(node.name).since < former_s);
     };
     if (std::ranges::any_of(seen.nodes, is_coming)) return std::nullopt;
-    std::erase_if(known, [this](const std::string& name) { return machines_.is_given_back(name); });
+    std::erase_if(known, [&](const auto& name) { return machines_.is_given_back(name) || is_reserved(seen, name); });
     // If no requested machine is expected, for example after a failed command, go on with the nodes that are waiting.
     if (known.size() < lack.nodes && rules_.adds && order(seen, advice, lack, known.size(), now, out))
         return std::nullopt;
@@ -311,7 +327,8 @@ void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& adv
         // The nodes that were requested for the load join in the same plan, so that the data moves only once.
         step.nodes = advice.waiting;
         std::erase_if(step.nodes, [&](const auto& name) {
-            return name == newcomers->front() || machines_.is_given_back(name) || has_no_room(seen, name);
+            return name == newcomers->front() || machines_.is_given_back(name) || is_reserved(seen, name) ||
+                   has_no_room(seen, name);
         });
         step.nodes.resize(std::min(step.nodes.size(), lack_of(seen, advice).nodes));
         step.nodes.insert(step.nodes.begin(), newcomers->front());
@@ -357,6 +374,20 @@ void Autoscale::notice_restore(const Seen& seen, std::int64_t now, std::vector<S
     removed_.keep_all();
 }
 
+void Autoscale::release_due(const Seen& seen, std::int64_t now, std::vector<Step>& out) {
+    const auto release = [&](const std::string& name, const Place& where, std::string sentence) {
+        const bool is_own = kit::is_given_name(name, where.first);
+        out.push_back({Step::Kind::remove, where.first, where.second, {name}, "", is_own, std::move(sentence)});
+        releasing_.insert(name);
+    };
+    std::set<std::string> awaited = machines_.awaited();
+    awaited.insert(seen.others.requested.begin(), seen.others.requested.end());
+    removed_.look(seen, awaited, now);
+    for (const auto& [name, where] : machines_.to_return(seen, now)) release(name, where, "releasing machine " + name);
+    for (const auto& [name, where] : removed_.due(seen, awaited, now))
+        release(name, where, name + " has left the cluster");
+}
+
 std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
     std::vector<Step> out;
     refusals_.clear();
@@ -369,13 +400,9 @@ std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
     }
     epoch_ = seen.epoch;
     for (std::string& sentence : machines_.look(seen, now)) out.emplace_back().sentence = std::move(sentence);
-    removed_.look(seen, machines_.awaited(), now);
-    for (const auto& [name, where] : machines_.to_return(now))
-        out.push_back(remove_step(name, where, "releasing machine " + name));
+    release_due(seen, now, out);
     look_for_twins(seen, now);
     note_silent(seen, now);
-    for (const auto& [name, where] : removed_.due(seen, now))
-        out.push_back(remove_step(name, where, name + " has left the cluster"));
     if (seen.moves) {
         const bool is_any_down = std::ranges::any_of(seen.advice, [](const auto& one) { return !one.down.empty(); });
         if (cancel_removal(seen, out) && !is_any_down) return out;

@@ -2,7 +2,8 @@
 // no I/O, and the caller supplies the time.
 //
 // A node's name identifies the request for its machine. The add command starts no second machine if one with that name
-// exists, so it is safe to repeat, even from another autoscaler or after a restart.
+// exists, so it is safe to repeat, even from another autoscaler or after a restart. Autoscalers therefore request the
+// names that others have requested, and avoid the names that others have reserved (see Claims).
 #pragma once
 
 #include <algorithm>
@@ -73,6 +74,8 @@ public:
     /// Returns a message for `ashlar status` about each data centre in which scaling has failed. Call this after
     /// carrying out the steps of next().
     std::map<std::string, std::string> troubles(const Seen& seen, std::int64_t now) const;
+    /// Returns the names that this autoscaler is using, including those in the steps that next() has returned.
+    Claims claims() const;
     Memory memory() const { return {machines_.memory(), removed_.record()}; }
     /// Restores the state of an earlier autoscaler. Call this before the first next().
     void recall(Memory memory);
@@ -97,6 +100,9 @@ private:
                                           std::vector<Step>& out);
     void note_silent(const Seen& seen, std::int64_t now);
     bool cancel_removal(const Seen& seen, std::vector<Step>& out);
+    bool is_reserved(const Seen& seen, const std::string& name) const;
+    std::string name_to_request(const Seen& seen, const std::string& datacentre) const;
+    void release_due(const Seen& seen, std::int64_t now, std::vector<Step>& out);
     bool order(const Seen& seen, const thrift::CapacityAdvice& advice, const Lack& lack, std::size_t waiting,
                std::int64_t now, std::vector<Step>& out);
     std::optional<std::vector<std::string>> find_newcomers(const Seen& seen, const thrift::CapacityAdvice& advice,
@@ -112,6 +118,7 @@ private:
     std::int64_t epoch_ = 0;  ///< The newest ring epoch that any node has reported.
     OrderedMachines machines_;
     RemovedMachines removed_;
+    std::set<std::string> releasing_;                     ///< The machines whose remove commands have not ended.
     std::map<std::string, Twins> twins_;                  ///< By node name.
     std::map<std::string, std::int64_t> unneeded_since_;  ///< For the autoscaler's machines that are waiting to join.
     /// For each member that is down, the time at which it was last heard from.

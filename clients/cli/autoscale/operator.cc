@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <random>
 #include <utility>
 
 #include "ashlar_constants.h"
 #include "autoscale/memory.h"
+#include "kit/text.h"
 
 namespace ashlar::cli::autoscale {
 namespace {
@@ -21,6 +23,14 @@ std::int64_t now() {
 constexpr std::int64_t brief_ms = 2000;
 /// An unchanged note is sent again after this time, for nodes that have restarted.
 constexpr std::int64_t noted_for_s = 60;
+
+/// How often a poll is repeated while the names to claim keep changing. The steps then wait for the next poll.
+constexpr int claim_attempts = 3;
+
+std::string random_id() {
+    std::random_device chance;
+    return kit::hex16(std::uniform_int_distribution<std::uint64_t>()(chance));
+}
 
 std::int64_t time_of_day() {
     return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch())
@@ -106,21 +116,26 @@ Result<thrift::ChangeRingResponse> change(Session& session, const thrift::Change
 
 }  // namespace
 
-Result<Seen> see(Session& session, const thrift::CapacityRules& rules) {
+Result<Seen> see(Session& session, const thrift::CapacityRules& rules, const std::string& autoscaler) {
     thrift::ChangeRingRequest request;
     request.action = "advice";
     request.__set_rules(rules);
+    request.__set_autoscaler(autoscaler);
     auto ring = change(session, request);
     if (!ring) return ring.failure();
     auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
     if (!status) return status.failure();
+    Claims others;
+    for (const thrift::MachineClaim& claim : ring->claims)
+        (claim.is_requested ? others.requested : others.reserved).insert(claim.name);
     return Seen{.advice = ring->advice,
                 .nodes = status->nodes,
                 .moves = !ring->plan.empty() || ring->partitions_moving != 0,
                 .epoch = std::min(ring->epoch, status->epoch),
                 .is_from_former_member = status->removed,
                 .is_paused = ring->paused,
-                .responder = status->name};
+                .responder = status->name,
+                .others = std::move(others)};
 }
 
 Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, Return give_back)
@@ -130,11 +145,12 @@ Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, R
       give_back_(std::move(give_back)),
       next_(Rules{wanted.most, wanted.rules.least, !wanted.add_command.empty(), wanted.replace_dead_after_s,
                   !wanted.remove_command.empty(), wanted.rules.machine_time_s}),
-      clocks_(now(), time_of_day()) {}
+      clocks_(now(), time_of_day()),
+      claims_(random_id(), wanted.look_every_s) {}
 
 Result<Seen> Operator::poll() {
     for (std::size_t asked = 1;; ++asked) {
-        auto seen = see(session_, wanted_.rules);
+        auto seen = see(session_, wanted_.rules, claims_.autoscaler());
         if (!seen || (reaches_majority(seen->nodes) && !seen->is_from_former_member && !next_.is_outdated(*seen)))
             return seen;
         if (asked >= each_node(session_.admin_route.endpoints).size()) return seen;
@@ -151,39 +167,59 @@ std::optional<Seen> Operator::look() {
         next_.returned(ended.node, ended.well, now());
         log_line("the remove command for " + ended.node + " ended " + ended.how);
     }
-    auto seen = poll();
-    if (!seen) {
-        log_line("cannot query the cluster: " + seen.failure().sentence);
-        return std::nullopt;
-    }
-    if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
-    if (!seen->moves) seen->attended = attended_ = find_attended(session_, seen->nodes, attended_);
-    machines_ = WholeMachines(*seen);
-    only_contact_ = find_only_contact(session_, *seen);
-    const std::vector<Step> steps = next_.next(machines_.seen(), now());
+    const auto steps = decide();
+    if (!steps) return std::nullopt;
     if (wanted_.dry_run) {
-        log_dry_run(steps);
-        return *seen;
+        log_dry_run(*steps);
+        return seen_;
     }
-    for (const Step& step : steps) {
+    for (const Step& step : *steps) {
         log_line(step.sentence);
         carry_out(step);
     }
-    if (const thrift::ChangeRingRequest* request = targets_.due(seen->epoch, now())) {
-        told_ = *seen;
-        send_targets(*request);
-    }
+    claim(next_.claims());
+    if (const thrift::ChangeRingRequest* request = targets_.due(seen_.epoch, now())) tell_all(*request);
     leave_note(machines_.seen());
-    return *seen;
+    return seen_;
 }
 
-void Operator::withdraw_targets() {
-    if (const thrift::ChangeRingRequest* request = targets_.withdrawal()) send_targets(*request);
+/// A command runs only if its machine's name was claimed before the poll on which the decision rests. Of two
+/// autoscalers that decide at the same time, at least one therefore knows what the other is about to do.
+std::optional<std::vector<Step>> Operator::decide() {
+    for (int attempt = 0; attempt < claim_attempts; ++attempt) {
+        auto seen = poll();
+        if (!seen) {
+            log_line("cannot query the cluster: " + seen.failure().sentence);
+            return std::nullopt;
+        }
+        seen_ = std::move(*seen);
+        if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
+        if (!seen_.moves) seen_.attended = attended_ = find_attended(session_, seen_.nodes, attended_);
+        machines_ = WholeMachines(seen_);
+        only_contact_ = find_only_contact(session_, seen_);
+        Autoscale decided = next_;
+        std::vector<Step> steps = decided.next(machines_.seen(), now());
+        if (wanted_.dry_run || claims_.sent().includes(decided.claims())) {
+            next_ = std::move(decided);
+            return steps;
+        }
+        claim(decided.claims());
+    }
+    return std::vector<Step>();
 }
 
-void Operator::send_targets(const thrift::ChangeRingRequest& request) {
+void Operator::claim(const Claims& claims) {
+    if (const thrift::ChangeRingRequest* request = claims_.due(claims, now())) tell_all(*request);
+}
+
+void Operator::withdraw() {
+    claim({});
+    if (const thrift::ChangeRingRequest* request = targets_.withdrawal()) tell_all(*request);
+}
+
+void Operator::tell_all(const thrift::ChangeRingRequest& request) {
     ask_each(session_, request);
-    tell_members(session_, told_, request);
+    tell_members(session_, seen_, request);
 }
 
 void Operator::recall() {

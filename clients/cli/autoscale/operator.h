@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "autoscale/claims_notice.h"
 #include "autoscale/machine_commands.h"
 #include "autoscale/next_step.h"
 #include "autoscale/targets_notice.h"
@@ -28,8 +29,8 @@ struct Wanted {
     bool dry_run = false;
 };
 
-/// Fetches the cluster's current state, with capacity advice according to `rules`.
-Result<Seen> see(Session& session, const thrift::CapacityRules& rules);
+/// Fetches the cluster's current state, with capacity advice according to `rules`. It omits the claims of `autoscaler`.
+Result<Seen> see(Session& session, const thrift::CapacityRules& rules, const std::string& autoscaler = {});
 
 class Operator {
 public:
@@ -43,13 +44,16 @@ public:
 
     /// Polls the cluster once and carries out the steps that are due. Returns the cluster's state, if a node answered.
     std::optional<Seen> look();
-    /// Tells the nodes that this autoscaler's targets no longer apply. Call this after the last look().
-    void withdraw_targets();
+    /// Tells the nodes that this autoscaler's targets and claims no longer apply. Call this after the last look().
+    void withdraw();
 
 private:
     /// Fetches the cluster's state, and passes over nodes that are cut off, behind or have left, as long as there are
     /// others. Its own connection would keep the machine of a node that has left.
     Result<Seen> poll();
+    /// Polls the cluster and decides the steps that are due. Returns nothing if no node has answered.
+    std::optional<std::vector<Step>> decide();
+    void claim(const Claims& claims);
     void log_line(const std::string& sentence);
     /// Loads the state that an earlier autoscaler has stored on the nodes.
     void recall();
@@ -60,21 +64,22 @@ private:
     void release(const Step& step);
     void run_command(const std::string& command, bool adds, const Step& step);
     void change_members(const Step& step);
-    void send_targets(const thrift::ChangeRingRequest& request);
+    void tell_all(const thrift::ChangeRingRequest& request);
 
     const Wanted& wanted_;
     Session& session_;
     LogWriter log_;
     Return give_back_;
     Autoscale next_;
-    WholeMachines machines_;    ///< The cluster at the last poll.
+    WholeMachines machines_;    ///< The machines at the last poll.
     std::string only_contact_;  ///< If --admin names a single node, the name of that node or of its machine.
     /// The monotonic and the wall-clock time at startup. Converting times with this fixed pair ensures that an
     /// unchanged state is always serialised to the same text.
     const std::pair<std::int64_t, std::int64_t> clocks_;
     MachineCommands commands_;
     TargetsNotice targets_{wanted_.rules, wanted_.look_every_s};
-    Seen told_;                       ///< The cluster when the targets were last sent.
+    ClaimsNotice claims_;
+    Seen seen_;                       ///< The nodes at the last poll.
     std::set<std::string> attended_;  ///< The last value of Seen::attended.
     bool has_recalled_ = false;
     thrift::AutoscaleNote noted_;  ///< The last note that was sent or loaded.

@@ -141,12 +141,13 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
     return out;
 }
 
-std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(std::int64_t now) {
+std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(const Seen& seen, std::int64_t now) {
     std::vector<std::pair<std::string, Place>> out;
     for (auto& [name, broken] : memory_.broken) {
         // A machine whose release has not succeeded after `retry_most_s` is released again. This includes a release
         // that an earlier autoscaler began but did not see finish.
         if (!returns_ || broken.state == BrokenState::was_returned || now - broken.since < retry_most_s) continue;
+        if (seen.others.requested.contains(name)) continue;
         broken = {broken.where, BrokenState::is_returned_now, now};
         out.emplace_back(name, broken.where);
     }

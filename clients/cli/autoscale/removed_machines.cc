@@ -1,7 +1,6 @@
 #include "autoscale/removed_machines.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 namespace ashlar::cli::autoscale {
@@ -9,8 +8,6 @@ namespace {
 
 /// The release of a machine is repeated after this time if it has failed or the node is still up.
 constexpr std::int64_t stops_within_s = 30 * 60;
-/// This exceeds the time for which MachineCommands lets a remove command run.
-constexpr std::int64_t name_is_recent_s = 12 * 60;
 /// How long to record a machine that is left to the operator. The autoscaler cannot see when it is released.
 constexpr std::int64_t kept_for_s = 24 * 3600;
 
@@ -52,10 +49,8 @@ void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaite
         const auto& [name, release] = one;
         return is_in_use(seen, name) || (!release.has_failed() && now - release.since >= stops_within_s);
     });
-    std::erase_if(last_listed_, [now](const auto& one) { return now - one.second >= name_is_recent_s; });
     for (const thrift::NodeStanding& node : seen.nodes) {
         const std::string& name = node.name;
-        if (is_own_name(node)) last_listed_[name] = now;
         if (!is_former_member(node) || !is_own_name(node) || force_removed_.contains(name)) continue;
         if (!awaited.contains(name) && !is_in_use(seen, name) && !releases_.contains(name))
             record_.unreleased.try_emplace(name);
@@ -79,25 +74,24 @@ void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaite
     for (auto& [name, where] : record_.unreleased) locate(seen, name, where);
 }
 
-std::map<std::string, Place> RemovedMachines::due(const Seen& seen, std::int64_t now) {
+std::map<std::string, Place> RemovedMachines::due(const Seen& seen, const std::set<std::string>& awaited,
+                                                  std::int64_t now) {
     std::map<std::string, Place> out;
     for (const auto& [name, where] : record_.unreleased)
-        if (!seen.moves && !is_needed(seen, name)) out.emplace(name, where);
+        if (!seen.moves && !is_needed(seen, name) && !awaited.contains(name)) out.emplace(name, where);
     for (const auto& [name, where] : out) {
         record_.unreleased.erase(name);
         releases_[name] = {where, now};
     }
     for (auto& [name, release] : releases_) {
-        if (now - release.since < stops_within_s) continue;
+        if (now - release.since < stops_within_s || awaited.contains(name)) continue;
         release.since = now;
         out.emplace(name, release.where);
     }
-    for (const auto& [name, where] : out) running_.insert(name);
     return out;
 }
 
 void RemovedMachines::released(const std::string& node, bool well) {
-    running_.erase(node);
     if (const auto release = releases_.find(node); release != releases_.end())
         release->second.state = well ? Release::State::done : Release::State::failed;
 }
@@ -109,14 +103,8 @@ void RemovedMachines::keep_all() {
 
 std::set<std::string> RemovedMachines::reserved_names() const {
     std::set<std::string> out = force_removed_;
-    out.insert(running_.begin(), running_.end());
     for (const auto& [name, where] : record().unreleased) out.insert(name);
     return out;
-}
-
-std::set<std::string> RemovedMachines::recent_names() const {
-    const auto names = std::views::keys(last_listed_);
-    return {names.begin(), names.end()};
 }
 
 std::vector<std::string> RemovedMachines::troubles(const Seen& seen, const std::string& datacentre) const {

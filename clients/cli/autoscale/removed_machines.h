@@ -37,11 +37,11 @@ public:
     /// Records that the node's forced removal has been committed. The operator decides what happens to its machine.
     void force_removed(const std::string& node, std::int64_t now);
     /// Finds the nodes that have left, including those that an operator has removed. `awaited` names the machines that
-    /// have been requested and have no node yet.
+    /// any autoscaler has requested, and that have no node yet.
     void look(const Seen& seen, const std::set<std::string>& awaited, std::int64_t now);
     /// Returns the machines to release now: those whose nodes have left, hold no hints and are not in use, and those
     /// whose release must be repeated. Call this after look().
-    std::map<std::string, Place> due(const Seen& seen, std::int64_t now);
+    std::map<std::string, Place> due(const Seen& seen, const std::set<std::string>& awaited, std::int64_t now);
     /// Records the end of the command that releases a machine. Until it has succeeded, the name is not reused, because
     /// the command could delete the new machine, and the next autoscaler would repeat the release.
     void released(const std::string& node, bool well);
@@ -52,8 +52,6 @@ public:
     bool is_being_removed(const std::string& node) const { return record_.removals.contains(node); }
     /// Returns the names of machines that may still exist, and so must not be given to new machines.
     std::set<std::string> reserved_names() const;
-    /// Returns the names that nodes had so recently that another autoscaler may still be releasing their machines.
-    std::set<std::string> recent_names() const;
     /// Describes the data centre's machines that cannot be released, in the manner of OrderedMachines::troubles().
     std::vector<std::string> troubles(const Seen& seen, const std::string& datacentre) const;
 
@@ -74,9 +72,6 @@ private:
     /// Every name that has been in `record_.kept`. The record expires so that it stays small, but for as long as this
     /// autoscaler runs, it neither releases these machines nor reuses their names.
     std::set<std::string> force_removed_;
-    /// When a node of each recent name was last listed. Gossip forgets a removed node too soon to tell.
-    std::map<std::string, std::int64_t> last_listed_;
-    std::set<std::string> running_;  ///< The names whose remove commands have not ended, even if they were given up.
     std::map<std::string, Release> releases_;  ///< The releases that were recently started, by node name.
 };
 

@@ -95,21 +95,16 @@ bool is_in_use(const Seen& seen, const std::string& name) {
                                [&](const auto& node) { return node.name == name && (node.member || is_new(node)); });
 }
 
-std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken,
-                      const std::set<std::string>& recent, int max_nodes) {
+std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken) {
     const auto is_taken = [&](const std::string& name) {
         return taken.contains(name) || is_in_use(seen, name) || std::ranges::any_of(seen.nodes, [&](const auto& node) {
                    return node.name == name && node.state != "down";
                });
     };
-    const auto name_of = [&](int number) { return kit::given_name_begins(datacentre) + std::to_string(number); };
-    // Higher numbers than a full data centre needs may have no certificates.
-    const auto others = std::ranges::count_if(
-        seen.nodes, [&](const auto& node) { return node.member && is_in(node, datacentre) && !is_own_name(node); });
-    for (int number = 1; number <= max_nodes - others; ++number)
-        if (!is_taken(name_of(number)) && !recent.contains(name_of(number))) return name_of(number);
-    for (int number = 1;; ++number)
-        if (!is_taken(name_of(number))) return name_of(number);
+    for (int number = 1;; ++number) {
+        std::string name = kit::given_name_begins(datacentre) + std::to_string(number);
+        if (!is_taken(name)) return name;
+    }
 }
 
 std::vector<std::string> find_idle(const Seen& seen, const std::string& datacentre,

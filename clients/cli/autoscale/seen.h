@@ -1,6 +1,7 @@
 // A snapshot of the cluster as `ashlar cluster autoscale` sees it, and queries about its nodes.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -13,6 +14,17 @@ namespace ashlar::cli::autoscale {
 
 using Place = std::pair<std::string, std::string>;  ///< A data centre and a rack.
 
+/// The machine names that an autoscaler is using, which it tells the others through the nodes.
+struct Claims {
+    std::set<std::string> requested;  ///< These machines have been requested, and must not be released.
+    std::set<std::string> reserved;   ///< These machines are being released or kept, and must not be requested.
+
+    bool operator==(const Claims&) const = default;
+    bool includes(const Claims& other) const {
+        return std::ranges::includes(requested, other.requested) && std::ranges::includes(reserved, other.reserved);
+    }
+};
+
 struct Seen {
     std::vector<thrift::CapacityAdvice> advice;
     std::vector<thrift::NodeStanding> nodes;  ///< All known nodes, whether or not they are members.
@@ -23,6 +35,7 @@ struct Seen {
     std::set<std::string> attended = {};
     bool is_paused = false;      ///< An operator has paused the rebalancing.
     std::string responder = {};  ///< The name of the responding node.
+    Claims others = {};          ///< The claims of all other autoscalers.
 };
 
 /// Whether a program other than the one that has asked for this status is connected to the node's admin port. A backup
@@ -62,9 +75,8 @@ bool is_own_name(const thrift::NodeStanding& node);
 /// because gossip may still remember an earlier node of that name.
 bool is_in_use(const Seen& seen, const std::string& name);
 /// Returns an unused name such as "east-5", with the lowest possible number. A name is unused if it is not in `taken`,
-/// is_in_use() is false for it, and no node with that name seems to be up. The names in `recent` are the last choice.
-std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken,
-                      const std::set<std::string>& recent, int max_nodes);
+/// is_in_use() is false for it, and no node with that name seems to be up.
+std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken);
 /// Returns the autoscaler's machines that are still running although their nodes have left.
 std::vector<std::string> find_idle(const Seen& seen, const std::string& datacentre,
                                    const std::set<std::string>& awaited);

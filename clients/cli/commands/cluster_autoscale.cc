@@ -26,7 +26,7 @@ Exit run(const AutoscaleOptions& wanted, Session& session) {
     if (wanted.release.name.empty()) {
         autoscale::Operator autoscaler(wanted, session, log_line);
         for (; interrupted() == 0; pause_unless_interrupted(usual_ms)) autoscaler.look();
-        autoscaler.withdraw_targets();
+        autoscaler.withdraw();
         return Exit::ok;
     }
     kubernetes::Scaler scaler(wanted, wanted.release, kubernetes::api_server_of_pod(wanted.account_directory), session,

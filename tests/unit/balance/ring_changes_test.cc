@@ -270,6 +270,31 @@ TEST_F(RingChangesTest, OfTwoAutoscalersNeitherIsAdvisedToRemoveANodeThatTheOthe
     EXPECT_EQ(wanted(), 3u) << "the other autoscaler was killed";
 }
 
+TEST_F(RingChangesTest, AnAutoscalerLearnsTheClaimsOfOthersUntilTheyAreReplacedOrExpire) {
+    const auto send = [this](Action action, const char* autoscaler, std::vector<server::MachineClaim> claims = {}) {
+        server::RingRequest request;
+        request.action = action;
+        request.autoscaler = autoscaler;
+        request.claims = std::move(claims);
+        return ask(request);
+    };
+    const auto known_to = [&](const char* autoscaler) {
+        std::string out;
+        const auto answer = send(Action::advice, autoscaler);
+        for (const auto& claim : answer.ring->claims) out += (claim.is_requested ? "+" : "-") + claim.name;
+        return out;
+    };
+    ASSERT_TRUE(send(Action::claims, "a", {{"n1", true, seconds(20)}, {"n2", false, seconds(600)}}).ring);
+    ASSERT_TRUE(send(Action::claims, "b", {{"n3", true, seconds(600)}}).ring);
+    EXPECT_EQ(known_to("a"), "+n3");
+    EXPECT_EQ(known_to("b"), "+n1-n2");
+    cluster_.run(seconds(30));
+    EXPECT_TRUE(send(Action::claims, "a", {{std::string(1024 * 1024, 'n'), true, seconds(20)}}).failure);
+    EXPECT_EQ(known_to("b"), "-n2");
+    ASSERT_TRUE(send(Action::claims, "a").ring);
+    EXPECT_EQ(known_to("b"), "");
+}
+
 TEST_F(RingChangesTest, TheStatusEstimatesHowLongARebuildWillTake) {
     const NodeId rebuilt = cluster_.at(2).ledger->state().node;
     std::uint32_t left_milli = 600;

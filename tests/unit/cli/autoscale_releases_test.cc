@@ -61,24 +61,9 @@ TEST(AutoscaleReleases, ReusesANameOnlyAfterItsRemoveCommandHasSucceeded) {
         east.seen.nodes[3].state = "down";
         successor.recall(memory_of(memory_text(scale.memory(), 0, 1000), 0, 1000));
         EXPECT_EQ(sentences(successor.next(east.seen, 15)), has_ended ? "" : "east-4 has left the cluster\n");
-        east.seen.nodes.pop_back();
         east.set_advice("short", 3, 4);
-        EXPECT_EQ(scale.next(east.seen, 900).at(0).nodes.front(), has_ended ? "east-4" : "east-5");
+        EXPECT_EQ(scale.next(east.seen, 60).at(0).nodes.front(), has_ended ? "east-4" : "east-5");
     }
-}
-
-TEST(AutoscaleReleases, AvoidsANameWhoseMachineAnotherAutoscalerMayStillBeReleasing) {
-    const auto requested = [](std::int64_t minutes_later, std::int32_t most) {
-        East east(4);
-        Autoscale scale({.most = most, .adds = true});
-        EXPECT_TRUE(scale.next(east.seen, 0).empty());
-        east.seen.nodes.pop_back();
-        east.set_advice("short", 3, 4);
-        return scale.next(east.seen, minutes_later * 60).at(0).nodes.front();
-    };
-    EXPECT_EQ(requested(9, 5), "east-5");
-    EXPECT_EQ(requested(15, 5), "east-4");
-    EXPECT_EQ(requested(9, 4), "east-4") << "no other name is certain to have a certificate";
 }
 
 TEST(AutoscaleReleases, GivesUpAnUnfinishedReleaseAfterARestore) {
@@ -98,7 +83,7 @@ TEST(AutoscaleReleases, GivesUpAnUnfinishedReleaseAfterARestore) {
         EXPECT_TRUE(scale.memory().removed.unreleased.empty());
         // A command that is still running could delete a new machine of the same name.
         east.set_advice("short", 3, 4);
-        EXPECT_EQ(scale.next(east.seen, 900).at(0).nodes.front(), has_failed ? "east-4" : "east-5");
+        EXPECT_EQ(scale.next(east.seen, 105).at(0).nodes.front(), has_failed ? "east-4" : "east-5");
     }
 }
 

@@ -3,7 +3,7 @@ cli_tests = executable('cli_test', 'autoscale_machines_test.cc', 'autoscale_memo
   'forms_test.cc', 'help_test.cc', 'import_state_test.cc', 'keys_test.cc', 'json_records_test.cc', 'lines_test.cc', 'merging_test.cc', 'operation_test.cc',
   'output_file_test.cc', 'playground_load_test.cc', 'playground_test.cc', 'process_test.cc', 'readers_test.cc', 'side_by_side_test.cc', 'source_text_test.cc', 'status_nodes_test.cc', 'table_settings_test.cc',
   'whole_machines_test.cc', 'etcd_protocol_test.cc', 'share_test.cc', 'cluster_tokens_test.cc', 'pod_lifecycle_test.cc', 'pod_scale_test.cc',
-  'damaged_input_test.cc',
+  'damaged_input_test.cc', 'autoscale_claims_test.cc',
   link_with: cli_grammar, dependencies: [cli, gtest], override_options: large_units)
 test('unit cli', cli_tests, suite: 'unit', protocol: 'gtest')
 test('sim mirror', executable('mirror_test', 'mirror_model.cc', 'mirror_test.cc', dependencies: [cli, gtest]),

@@ -1,0 +1,109 @@
+// Tests how an autoscaler claims machine names, and respects the claims of others.
+#include <gtest/gtest.h>
+
+#include "autoscale/claims_notice.h"
+#include "autoscale_scene.h"
+
+namespace ashlar::cli::autoscale {
+namespace {
+
+const Rules with_four_at_most{.most = 4, .adds = true, .returns = true};
+
+/// A data centre of three members that east-4 has just left.
+East after_a_removal() {
+    East east(4);
+    east.seen.nodes[3].member = false;
+    east.seen.nodes[3].epoch = east.seen.epoch = 2;
+    east.set_advice("steady", 3, 3);
+    return east;
+}
+
+TEST(AutoscaleClaims, ANameIsNotRequestedWhileAnotherAutoscalerReleasesItsMachine) {
+    East east = after_a_removal();
+    Autoscale slow(with_four_at_most);
+    ASSERT_EQ(slow.next(east.seen, 0).at(0).kind, Kind::remove);
+    east.seen.nodes.pop_back();
+    east.set_advice("short", 3, 4);
+    const auto requested = [&] {
+        east.seen.others = slow.claims();
+        return Autoscale(with_four_at_most).next(east.seen, 60).at(0).nodes.at(0);
+    };
+    EXPECT_EQ(requested(), "east-5");
+    slow.returned("east-4", true, 30);
+    EXPECT_EQ(requested(), "east-4");
+}
+
+TEST(AutoscaleClaims, TwoAutoscalersRequestTheSameMachineEvenIfALowerNameHasBecomeFree) {
+    East east(3);
+    east.set_advice("short", 3, 4);
+    east.seen.others.reserved = {"east-4"};
+    Autoscale first(with_four_at_most), second(with_four_at_most);
+    ASSERT_EQ(first.next(east.seen, 0).at(0).nodes.at(0), "east-5");
+    east.seen.others = first.claims();
+    east.seen.others.requested.insert("a-1");  // This is meant for another data centre.
+    EXPECT_EQ(second.next(east.seen, 5).at(0).nodes.at(0), "east-5");
+    EXPECT_EQ(second.claims(), first.claims());
+}
+
+TEST(AutoscaleClaims, AFailedReleaseIsNotRepeatedWhileAnotherAutoscalerAwaitsThatName) {
+    East east = after_a_removal();
+    Autoscale scale(with_four_at_most);
+    ASSERT_EQ(scale.next(east.seen, 0).at(0).kind, Kind::remove);
+    scale.returned("east-4", false, 5);
+    east.seen.nodes.pop_back();
+    east.seen.others.requested = {"east-4"};
+    EXPECT_EQ(sentences(scale.next(east.seen, 1800)), "");
+    east.seen.others = {};
+    EXPECT_EQ(sentences(scale.next(east.seen, 1815)), "east-4 has left the cluster\n");
+}
+
+TEST(AutoscaleClaims, AMachineThatNeverAppearsIsReleasedOnceBothAutoscalersHaveGivenUp) {
+    East east(3);
+    east.set_advice("short", 3, 4);
+    Autoscale both[] = {Autoscale(with_four_at_most), Autoscale(with_four_at_most)};
+    for (std::int64_t now = 0; now < 3600; now += 15) {
+        for (int i = 0; i < (now < 600 ? 1 : 2); ++i) {
+            east.seen.others = both[1 - i].claims();
+            for (const Step& step : both[i].next(east.seen, now)) {
+                if (step.kind == Kind::none) continue;
+                ASSERT_EQ(step.nodes.at(0), "east-4") << "a second machine would exceed --max-nodes";
+                if (step.kind == Kind::remove) {
+                    EXPECT_EQ(now, 600 + 15 * 60);
+                    return;
+                }
+                (void)both[i].added("east-4", true, "", now);
+            }
+        }
+    }
+    FAIL() << "the machine was never released";
+}
+
+TEST(AutoscaleClaims, AWaitingNodeIsNotAddedWhileAnotherAutoscalerReleasesItsMachine) {
+    East east(3);
+    east.add("east-4", false);
+    east.set_advice("short", 3, 4);
+    east.seen.others.reserved = {"east-4"};
+    for (const Step& step : Autoscale(with_four_at_most).next(east.seen, 0)) EXPECT_NE(step.kind, Kind::join);
+}
+
+TEST(AutoscaleClaims, TheNameOfAForceRemovedNodeIsReserved) {
+    Autoscale scale(with_four_at_most);
+    scale.gave_up("east-2", 0);
+    EXPECT_EQ(scale.claims().reserved, std::set<std::string>{"east-2"});
+}
+
+TEST(AutoscaleClaims, ClaimsAreSentWhenTheyChangeAndBeforeTheyExpire) {
+    ClaimsNotice notice("a", 15);
+    EXPECT_EQ(notice.due({}, 0), nullptr);
+    const Claims reserving{{}, {"east-4"}}, requesting{{"east-5"}, {}};
+    ASSERT_NE(notice.due(reserving, 0), nullptr);
+    EXPECT_EQ(notice.due(reserving, 45), nullptr);
+    EXPECT_GT(notice.due(reserving, 60)->claims.at(0).lasts_s, 60 + 10 * 60) << "a remove command may run for so long";
+    EXPECT_TRUE(notice.due(requesting, 60)->claims.at(0).is_requested);
+    EXPECT_GT(notice.due(requesting, 75)->claims.at(0).lasts_s, 2 * 15);
+    EXPECT_TRUE(notice.due({}, 75)->claims.empty());
+    EXPECT_EQ(notice.due({}, 600), nullptr);
+}
+
+}  // namespace
+}  // namespace ashlar::cli::autoscale
