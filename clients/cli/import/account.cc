@@ -93,17 +93,15 @@ void print_text(const Account& account, const Progress& progress, Output& out) {
     if (const Reason& rows = account.findings.short_rows; rows.count > 0) {
         out.line(out.paint(Colour::yellow, grouped(rows.count) + (rows.count == 1 ? " row has" : " rows have") +
                                                " fewer fields than the header") +
-                 ", " + line_list(rows) +
-                 ". The missing fields were taken to be empty, as spreadsheets omit them. If such rows are damaged, "
-                 "use --strict to refuse them");
+                 ", " + line_list(rows) + ". The missing fields were taken to be empty, as spreadsheets omit them" +
+                 (account.wanted.allow_short_rows ? "" : ". If such rows are damaged, use --strict to refuse them"));
     }
     if (const Reason& rows = account.findings.possibly_cut_rows; rows.count > 0) {
         out.line(out.paint(Colour::yellow,
                            grouped(rows.count) + (rows.count == 1 ? " row" : " rows") + " may be incomplete") +
                  ", " + line_list(rows) +
                  ". The line above or below is not a whole row, so a line break may have split a field. If so, put "
-                 "that field in "
-                 "quotes and import the file again, or use --strict to refuse such rows");
+                 "that field in quotes and import the file again, or use --strict to refuse such rows");
     }
     if (account.seen.repeated() > 0) {
         out.line(out.paint(Colour::yellow, (account.seen.full() ? "at least " : "") + grouped(account.seen.repeated()) +

@@ -44,10 +44,12 @@ std::optional<std::string> CsvRows::find_header() {
     while (columns_.header_line > lines_.number())
         if (!lines_.next(line)) return "the file has no line " + std::to_string(columns_.header_line);
     const std::string_view sample = lines_.ahead(sample_bytes);
-    CsvLayout layout = csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0);
+    const bool has_short_rows = columns_.doubtful == CsvColumns::Doubtful::accepted;
+    CsvLayout layout =
+        csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0, has_short_rows);
     if (!layout.flaw.empty()) return layout.flaw;
     splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes);
-    if (columns_.doubtful == CsvColumns::Doubtful::accepted) splitter_->accept_short_rows();
+    if (has_short_rows) splitter_->accept_short_rows();
     if (columns_.header_line == 0) lines_.take(layout.header_at);
     return std::nullopt;
 }

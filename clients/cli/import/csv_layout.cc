@@ -166,8 +166,10 @@ CsvLayout choose(std::vector<Reading> readings) {
 }
 
 /// Returns why the first row may not be the header, or an empty string. `fit` compares the other rows with it.
-const char* doubt_about_header(const std::vector<SampleRow>& rows, const Fit& fit, bool may_have_title) {
-    if (!fit.mostly() && !fit.loosely() && is_table(rows)) return header_doubt;
+const char* doubt_about_header(const std::vector<SampleRow>& rows, const Fit& fit, bool may_have_title,
+                               bool has_short_rows) {
+    const bool is_confirmed = fit.mostly() || fit.loosely() || (has_short_rows && fit.too_wide == 0);
+    if (!is_confirmed && is_table(rows)) return header_doubt;
     return may_have_title ? title_doubt : "";
 }
 
@@ -198,7 +200,7 @@ bool is_value(std::string_view text) {
     return is_number(text) || uuid || date || mail;
 }
 
-CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool at_header) {
+CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool at_header, bool has_short_rows) {
     if (const char declared = declared_delimiter(line_at(sample)))
         return {delimiter != 0 ? delimiter : declared, line_at(sample).size(), false, ""};
     std::vector<Reading> plain, titled, ragged;
@@ -221,7 +223,7 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
         }
         if (rows[0].fields.size() > 1 && (fit.mostly() || fit.delimited * 2 > fit.rows)) {
             const bool title = !at_header && may_be_title(blanks ? rows_of(sample, whole, candidate, false) : rows);
-            const char* flaw = at_header ? "" : doubt_about_header(rows, fit, title);
+            const char* flaw = at_header ? "" : doubt_about_header(rows, fit, title, has_short_rows);
             (fit.mostly() ? plain : ragged).push_back({{candidate, rows[0].at, blanks, flaw}, 0, fit.wholly()});
         }
         if (const std::size_t at = at_header ? 0 : below_title(rows); at > 0)

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bitset>
 #include <cctype>
-#include <map>
 
 #include "import/csv_layout.h"
 
@@ -118,7 +117,7 @@ std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t 
     std::size_t fields = beginning.fields().size(), bytes = 0;
     while (fields < width_ && bytes < broken_row_bytes_max) {
         const Span part = parse(at + bytes, assumed_escapes());
-        if (part.bytes == 0 || !part.row.is_complete()) return 0;
+        if (part.bytes == 0 || !part.row.is_complete() || fields + part.row.filled_fields() > columns_ + 1) return 0;
         fields += part.row.fields().size() - 1;
         bytes += part.bytes;
     }
@@ -130,7 +129,7 @@ std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t 
 /// program, unless they begin alike. Returns nothing if the row is accepted, and otherwise the size of the following
 /// lines that belong to it.
 std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row, std::size_t at) {
-    if (accepts_short_rows_ || (met_short_row_ && whole_rows_ < lone_row_distance)) return std::nullopt;
+    if (met_short_row_ && whole_rows_ < lone_row_distance) return std::nullopt;
     const std::size_t own_rest = rest_of_split_row(short_row, at);
     at += own_rest;
     std::size_t following = 0;
@@ -150,7 +149,7 @@ std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row,
 /// Call this after taking `row`. A line break in its unquoted last field would leave a next line that is not a whole
 /// row. That line is a row of its own, however, if it has several fields and begins as `row` does.
 bool CsvSplitter::may_continue(const CsvRow& row) {
-    if (row.ends_in_quotes() || width_ < 2 || row.fields().size() > std::max(columns_, width_ - 1)) return false;
+    if (row.ends_in_quotes() || width_ < 2 || row.fields().size() > columns_) return false;
     for (std::size_t at = 0; at < broken_row_bytes_max;) {
         // This test saves parsing most rows twice.
         const std::string_view line = lines_.peek_line(at);
@@ -159,19 +158,58 @@ bool CsvSplitter::may_continue(const CsvRow& row) {
         const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
         at += next.bytes;
         if (next.row.is_complete() && is_blank(next)) continue;
-        const std::size_t next_fields = next.row.fields().size();
-        const bool is_whole =
-            fits(next.row) && (row.fields().size() + next_fields - 1 > width_ || next.row.begins_in_quotes());
-        return !is_whole && (next_fields == 1 || !begin_alike(row, next.row));
+        if (fits(next.row) && !may_follow(row.fields().size(), next.row)) return false;
+        return next.row.fields().size() == 1 || !begin_alike(row, next.row);
     }
     return false;
+}
+
+/// Whether `rest` can be the next part of a row that has `fields` fields so far.
+bool CsvSplitter::may_follow(std::size_t fields, const CsvRow& rest) const {
+    return fields + rest.fields().size() - 1 <= width_ && fields + rest.filled_fields() - 1 <= columns_ &&
+           !rest.begins_in_quotes();
 }
 
 /// A line break in an unquoted first field leaves a rest that has all columns. So does any line break if the lines end
 /// with enough delimiters. A row that begins as the whole rows do is not taken for such a rest.
 bool CsvSplitter::may_be_rest(const CsvRow& row) const {
-    return open_fields_ > 0 && fits(row) && open_fields_ + row.fields().size() - 1 <= width_ &&
-           !row.begins_in_quotes() && !are_alike(whole_beginning_, row.fields().front());
+    return open_fields_ > 0 && fits(row) && may_follow(open_fields_, row) &&
+           !are_alike(whole_beginning_, row.fields().front());
+}
+
+/// Call this after taking `row`. It refuses the row if it is probably incomplete, and marks it if it may be.
+void CsvSplitter::judge_completeness(const CsvRow& row, Piece& out) {
+    const std::size_t fields = row.fields().size();
+    if (accepts_short_rows_) {
+        out.omits_empty_fields = fields < columns_;
+        met_short_row_ = met_short_row_ || out.omits_empty_fields;
+        return;
+    }
+    const bool is_continued = may_continue(row), is_rest = may_be_rest(row);
+    out.may_be_cut = is_continued || is_rest;
+    std::optional<std::size_t> damaged_rest;
+    if (is_short(row)) {
+        damaged_rest = rest_if_damaged(row, 0);
+    } else if (is_continued && fits(row)) {
+        // The row may lack only the delimiters at its end, which the next lines then supply.
+        if (const std::size_t rest = rest_of_split_row(row, 0); rest > 0) damaged_rest = rest;
+    }
+    if (fits(row) && !out.may_be_cut) {
+        width_ = fields;
+        whole_beginning_ = row.fields().front();
+    }
+    open_fields_ = fields < width_ && !row.ends_in_quotes() ? fields : 0;
+    if (damaged_rest) {
+        doubtful_end_ = lines_.offset() + *damaged_rest;
+        out.refusal = {
+            "row with fewer fields than all rows around it",
+            "put a field that has a line break in quotes, or use --allow-short-rows if the last fields are empty"};
+    } else if (is_short(row)) {
+        out.omits_empty_fields = met_short_row_ = true;
+        whole_rows_ = 0;
+    } else {
+        ++whole_rows_;
+    }
 }
 
 bool CsvSplitter::fits(const CsvRow& row) const {
@@ -215,18 +253,14 @@ std::size_t CsvSplitter::rest_of_broken_row() {
 
 std::optional<std::string> CsvSplitter::expect_columns(std::size_t count, std::size_t header_fields,
                                                        std::size_t sample_bytes) {
-    columns_ = width_ = count;
+    columns_ = count;
+    width_ = header_fields;
     std::size_t rows = 0;
-    std::map<std::size_t, std::size_t> rows_by_width{{header_fields, 1}};
     for (std::size_t at = 0; at < sample_bytes && lines_.ahead(at + 1).size() > at; ++rows) {
         const Span span = interpret(at);
         at += span.row.is_complete() ? span.bytes : span.first_line_bytes;
-        if (!fits(span.row)) continue;
-        ++rows_by_width[span.row.fields().size()];
-        whole_beginning_ = span.row.fields().front();
+        if (fits(span.row)) whole_beginning_ = span.row.fields().front();
     }
-    for (const auto& [width, found] : rows_by_width)
-        if (2 * found > rows) width_ = width;
     // A few such rows may just be damaged, and are refused one by one.
     if (escaped_rows_ * 10 <= rows) return std::nullopt;
     return std::string("quotes seem to be escaped with backslashes: ") + escape_advice;
@@ -251,6 +285,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     const bool is_whole = span.row.is_complete() && span.bytes <= lines_.peek_bytes_max() && !hides_quote;
     if (!is_whole || may_have_swallowed_rows(span)) {
         lines_.next(line);
+        open_fields_ = hides_quote ? 1 : 0;
         doubtful_end_ = lines_.offset() + (is_whole ? span.bytes - span.first_line_bytes : rest_of_broken_row());
         const char* detail = span.row.broken() ? "text after a closing quote" : "unterminated quoted field";
         out.refusal = line.too_long ? too_long() : Refusal{"row with broken quotes", detail};
@@ -262,25 +297,8 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
         out.refusal = {"it contains a carriage return, so the file seems to have mixed line ends", ""};
     if (out.refusal) return out;
     if (is_blank(span)) return std::nullopt;
-    const std::size_t fields = span.row.fields().size();
-    const bool is_continued = may_continue(span.row), is_rest = may_be_rest(span.row);
-    out.may_be_cut = is_continued || is_rest;
-    open_fields_ = fields < width_ && !span.row.ends_in_quotes() ? fields : 0;
-    if (fields >= width_ && !is_rest) whole_beginning_ = span.row.fields().front();
-    // A row that lacks only the delimiters at its end counts as short if the next lines supply them.
-    if (!is_short(span.row) && !(is_continued && fits(span.row) && rest_of_split_row(span.row, 0) > 0)) {
-        ++whole_rows_;
-    } else if (const auto rest = rest_if_damaged(span.row, 0)) {
-        doubtful_end_ = lines_.offset() + *rest;
-        out.refusal = {
-            "row with fewer fields than all rows around it",
-            "put a field that has a line break in quotes, or use --allow-short-rows if the last fields are empty"};
-        return out;
-    } else {
-        out.omits_empty_fields = met_short_row_ = true;
-        whole_rows_ = 0;
-    }
-    out.fields = std::move(span.row).fields();
+    judge_completeness(span.row, out);
+    if (!out.refusal) out.fields = std::move(span.row).fields();
     return out;
 }
 

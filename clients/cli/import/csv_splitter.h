@@ -61,7 +61,9 @@ private:
     std::size_t rest_of_split_row(const CsvRow& beginning, std::size_t at);
     std::optional<std::size_t> rest_if_damaged(const CsvRow& short_row, std::size_t at);
     bool may_continue(const CsvRow& row);
+    bool may_follow(std::size_t fields, const CsvRow& rest) const;
     bool may_be_rest(const CsvRow& row) const;
+    void judge_completeness(const CsvRow& row, Piece& out);
     bool fits(const CsvRow& row) const;
     bool may_have_swallowed_rows(const Span& span);
     std::size_t rest_of_broken_row();
@@ -72,10 +74,10 @@ private:
     bool blanks_between_;
     std::optional<bool> has_escapes_;
     std::size_t columns_ = 0;  ///< This is 0 until the header has been read.
-    /// How many fields most rows have. It exceeds `columns_` if the lines end with delimiters.
+    /// The number of fields in the last whole row. It exceeds `columns_` if that row ends with delimiters.
     std::size_t width_ = 0;
     std::size_t open_fields_ = 0;  ///< The fields of the previous row if the next one may continue it, and otherwise 0.
-    std::string whole_beginning_;  ///< The first field of a recent row that had the usual width.
+    std::string whole_beginning_;  ///< The first field of a recent whole row.
     std::uint64_t doubtful_end_ = 0;  ///< The lines before this offset may belong to a damaged row.
     std::size_t escaped_rows_ = 0;    ///< Counts the rows that only escapes make valid.
     bool escapes_only_in_quotes_ = false;

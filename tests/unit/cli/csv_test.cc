@@ -238,6 +238,28 @@ TEST(Csv, ARowThatLacksTheDelimiterAtItsEndIsRefusedOnlyIfTheNextLineSuppliesIt)
     EXPECT_EQ(count_refused("50,first\nsecond,\n"), 2);
     EXPECT_EQ(count_refused("50,first\n"), 0);
     EXPECT_EQ(count_refused("500,first\n501,second\n"), 0);
+    EXPECT_EQ(count_refused("Ann,first\nBob,second\n"), 0);
+    EXPECT_EQ(count_refused("50,first\nsecond,\n500,x,\n501,third\nfourth,\n"), 4);
+}
+
+TEST(Csv, FilesWithAndWithoutDelimitersAtTheirLineEndsCanBeConcatenated) {
+    const std::string padded = "key,value,\nAnn,1,\nBob,,\n", plain = "key,value\nCy,2\nDi,\nEd,\nFay,3\n";
+    const CsvColumns strict{.key = "key", .value = "value", .doubtful = CsvColumns::Doubtful::refused};
+    EXPECT_EQ(read_csv(padded + plain, strict), (Texts{"Ann=1", "Bob=", "Cy=2", "Di=", "Ed=", "Fay=3"}));
+    EXPECT_EQ(read_csv(plain + padded, strict), (Texts{"Cy=2", "Di=", "Ed=", "Fay=3", "Ann=1", "Bob="}));
+}
+
+TEST(Csv, TheRestOfAFirstFieldIsNoticedAlthoughItsBeginningHasAQuote) {
+    const Texts found = read_csv("name,size,note\nA,1,x\nB,2,y\nMonitor 27\"\nblack,3,z\nC,4,x\n",
+                                 {.key = "name", .value = "size", .doubtful = CsvColumns::Doubtful::refused});
+    EXPECT_EQ(std::ranges::count(found, "black=3"), 0);
+    EXPECT_EQ(found.back(), "C=4");
+}
+
+TEST(Csv, IfShortRowsAreAllowedEveryRowMayBeShortOrHaveOnlyItsKey) {
+    const CsvColumns allowing{.key = "id", .value = "name", .doubtful = CsvColumns::Doubtful::accepted};
+    EXPECT_EQ(read_csv("id,name\n1,a\n2\n3,c\n", allowing), (Texts{"1=a", "2=", "3=c"}));
+    EXPECT_EQ(read_csv("id,name,city,note\n1,a,York\n2,b,Hull\n", allowing), (Texts{"1=a", "2=b"}));
 }
 
 TEST(Csv, AFileWhoseLinesAreMostlyFragmentsIsNotTakenForOneColumn) {
