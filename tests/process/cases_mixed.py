@@ -64,6 +64,21 @@ class Serving(Mixed):
             cluster.daemons[0].start()
             self.assertIn(b"knows all data centres", old("table", "alter", "plain", "--replicas", "dc1=2,dc2=2").stderr)
 
+    def test_a_replica_list_passes_over_a_node_that_has_left_and_must_name_a_planned_data_centre(self):
+        cluster = self.cluster(OLD, NEW, NEW, NEW, dcs=2, replicator__use="datacentre_aware")
+        old, left = cluster.daemons[0], cluster.daemons[3]
+        self.create(cluster, "t", "--replicas", "1")
+        new = Cli(cluster.daemons[1])
+        for change in ("--leave", "n4"), ("--datacentre", "n2=dc3"):
+            plan = new.json("cluster", "plan", *change, "--allow", "few-nodes")[1]["plan"]
+            self.assertEqual(new("cluster", "commit", plan).returncode, 0)
+            wait_until("the rebalancing", lambda: not new.json("cluster", "status")[1]["plan"], 3 * PATIENCE_S)
+        wait_until("n4 knows that it has left", lambda: cluster.status(3).removed)
+        cli = Cli(old, admin=left.admin_endpoint + "," + old.admin_endpoint)
+        self.assertIn(b"delete any copies in dc3", cli("table", "alter", "t", "--replicas", "dc1=1,dc2=1").stderr)
+        code, altered = cli.json("table", "alter", "t", "--replicas", "dc1=1,dc2=1,dc3=1")
+        self.assertEqual((code, altered["per_datacentre"]), (0, {"dc1": 1, "dc2": 1, "dc3": 1}))
+
 
 class ClientTokens(Mixed):
     """A client may pass a causal context, page token or request ID from one node to any other."""

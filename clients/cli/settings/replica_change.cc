@@ -1,6 +1,7 @@
 #include "settings/replica_change.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <set>
 #include <thread>
@@ -19,7 +20,8 @@ bool is_old_node(const thrift::StatusResponse& status) {
 /// Whether the node has just heard from a majority of the members, and no node that it knows has a newer ring. A node
 /// that has restarted or was paused may otherwise be unaware of a data centre.
 bool is_up_to_date(const thrift::StatusResponse& status) {
-    constexpr std::int64_t recent_ms = 3000;
+    // Gossip needs another second for each doubling of the cluster.
+    const auto recent_ms = 1000 * std::max<std::int64_t>(std::bit_width(status.nodes.size()), 3);
     std::size_t members = 0, confirming = 0;
     for (const thrift::NodeStanding& node : status.nodes) {
         if (node.epoch > status.epoch) return false;
@@ -30,17 +32,24 @@ bool is_up_to_date(const thrift::StatusResponse& status) {
     return 2 * confirming > members;
 }
 
-/// Returns the status of a node, and gives an old one some time to catch up.
-Result<thrift::StatusResponse> current_status(Session& session) {
+/// Returns the status of the node that is to make the change. It passes over nodes that are not members, as the change
+/// itself would, and gives old nodes some time to catch up.
+Result<thrift::StatusResponse> choose_node(Session& session) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(agreement_ms);
-    for (;;) {
+    for (std::size_t asked = 1;; ++asked) {
         auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
-        if (!status || !is_old_node(*status) || is_up_to_date(*status)) return status;
-        if (std::chrono::steady_clock::now() > deadline)
-            return failed(
-                kit::text("the table was not changed, because a majority of the members has not confirmed "
-                          "that ",
-                          status->name, " knows all data centres. Try again, or use an upgraded node"));
+        if (!status) return status;
+        const bool is_member = !status->removed && !status->members.empty();
+        const bool has_asked_all = asked >= session.admin_route.endpoints.size();
+        if (is_old_node(*status) ? is_member && is_up_to_date(*status) : is_member || has_asked_all) return status;
+        if (has_asked_all && std::chrono::steady_clock::now() > deadline) {
+            Failure out =
+                failed(kit::text("the table was not changed, because a majority of the members has not confirmed that ",
+                                 status->name, " knows all data centres: see `ashlar status`"));
+            out.exit = Exit::few_replicas;
+            return out;
+        }
+        session.admin.move_on();
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
 }
@@ -53,6 +62,8 @@ Result<std::string> list_for_old_node(const thrift::StatusResponse& status, cons
     std::set<std::string> omitted;
     for (const thrift::NodeStanding& node : status.nodes)
         if (node.member || node.state != "down") omitted.insert(node.datacentre);
+    // A plan moves a member to another data centre before the member itself reports that.
+    for (const auto& member : status.members) omitted.insert(member.datacentre);
     for (const auto& [datacentre, replicas] : asked.per_datacentre) omitted.erase(datacentre);
     if (!omitted.empty())
         return failed(kit::text("the table was not changed, because ", status.name, " runs ", status.version,
@@ -69,7 +80,7 @@ Result<thrift::CreateTableResponse> set_table_checking_replicas(Session& session
     if (change.create || list == change.settings.end() || !kit::Form<Replication>::read(list->second, 0, asked) ||
         asked.per_datacentre.empty())
         return set_table(session, change);
-    const auto status = current_status(session);
+    const auto status = choose_node(session);
     if (!status) return status.failure();
     if (is_old_node(*status)) {
         auto text = list_for_old_node(*status, asked);
