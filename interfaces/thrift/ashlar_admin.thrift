@@ -432,7 +432,7 @@ struct AutoscaleNote {
 /** A machine name that an autoscaler is using. Nodes pass it on to the other autoscalers (since 1.0.0). */
 struct MachineClaim {
   1: string name
-  /** True if the machine has been requested. Otherwise it is being released or kept, and its name must not be reused. */
+  /** True if the machine has been requested. Otherwise it is being released, and its name must not be reused. */
   2: bool is_requested
   3: i32 lasts_s
 }
@@ -492,7 +492,7 @@ struct ChangeRingRequest {
    * before 0.10.0 ignores this field, and does not set partitions_then in its response.
    */
   18: optional i32 partitions
-  /** For "claims" and "advice": an ID that the autoscaler chooses when it starts. */
+  /** For "advice", "targets" and "claims": an ID that the autoscaler chooses when it starts. */
   19: optional string autoscaler
   20: optional list<MachineClaim> claims
 }
@@ -597,7 +597,7 @@ struct ChangeRingResponse {
   42: optional i64 measured_bytes_per_second
   /** Present if `seconds` rests on this assumed rate, because none has been measured. */
   43: optional i64 assumed_bytes_per_second
-  /** From "advice": the claims of all autoscalers except the one that asks. */
+  /** From "advice" and "claims": the claims of all autoscalers except the one that asks. */
   44: optional list<MachineClaim> claims
 }
 struct DescribeTablesRequest {

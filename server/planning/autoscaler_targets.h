@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <vector>
 
 #include "server/planning/capacity.h"
@@ -12,16 +13,17 @@ namespace ashlar::server {
 class AutoscalerTargets {
 public:
     struct Targets {
+        std::string autoscaler;
         CapacityRules rules;
         Instant until;
     };
 
     /// Records that an autoscaler follows these rules for the time `lasts`. A time of 0 withdraws them.
-    void renew(const CapacityRules& rules, Instant now, Duration lasts) {
-        std::erase_if(all_, [&rules](const Targets& one) { return one.rules == rules; });
+    void renew(const std::string& autoscaler, const CapacityRules& rules, Instant now, Duration lasts) {
+        std::erase_if(all_, [&](const Targets& one) { return one.autoscaler == autoscaler && one.rules == rules; });
         if (lasts.us <= 0) return;
         if (all_.size() == kept_most) all_.erase(all_.begin());
-        all_.push_back({rules, now + lasts});
+        all_.push_back({autoscaler, rules, now + lasts});
     }
     void expire(Instant now) {
         std::erase_if(all_, [now](const Targets& one) { return one.until <= now; });

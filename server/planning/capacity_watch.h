@@ -45,7 +45,9 @@ public:
     Result<void> keep(AutoscaleNote note, Instant now);
     const AutoscaleNote& note() const { return note_; }
     /// Uses the autoscaler's rules for the status, the log and the metrics. They apply for the time `lasts`.
-    void follow(const CapacityRules& rules, Instant now, Duration lasts) { targets_.renew(rules, now, lasts); }
+    void follow(const std::string& autoscaler, const CapacityRules& rules, Instant now, Duration lasts) {
+        targets_.renew(autoscaler, rules, now, lasts);
+    }
 
 private:
     struct Watched {

@@ -317,15 +317,17 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
                 return port::refuse(turn, request.ticket, kept.error());
             return send_report(turn, request, status());
         case Action::targets:
-            capacity_.follow(asked.rules.value_or(CapacityRules{}), turn.now.steady, asked.note.lasts);
+            capacity_.follow(asked.autoscaler, asked.rules.value_or(CapacityRules{}), turn.now.steady,
+                             asked.note.lasts);
             return send_report(turn, request, status());
         case Action::claims:
             if (auto kept = claims_.replace(asked.autoscaler, asked.claims, turn.now.steady); !kept)
                 return port::refuse(turn, request.ticket, kept.error());
-            return send_report(turn, request, status());
+            [[fallthrough]];
         case Action::advice:
             RingReport report = status();
-            report.advice = capacity_.advice(asked.rules.value_or(capacity_.rules_in_use()));
+            if (asked.action == Action::advice)
+                report.advice = capacity_.advice(asked.rules.value_or(capacity_.rules_in_use()));
             report.claims = claims_.of_others(asked.autoscaler, turn.now.steady);
             return send_report(turn, request, report);
     }

@@ -48,7 +48,7 @@ struct RingRequest {
     /// For Action::targets, and for Action::advice, which otherwise follows the rules in use.
     std::optional<CapacityRules> rules;
     AutoscaleNote note;      ///< For Action::note. Action::targets reads only `lasts`.
-    std::string autoscaler;  ///< For Action::claims and Action::advice, the ID of the autoscaler that asks.
+    std::string autoscaler;  ///< The ID of the autoscaler that asks, if it has one.
     std::vector<MachineClaim> claims;
 };
 
@@ -129,7 +129,7 @@ struct RingReport {
     std::string waits_for;
     std::vector<std::string> waiting;    ///< The names of the nodes that are waiting to join.
     std::vector<CapacityAdvice> advice;  ///< The result of Action::advice.
-    std::vector<MachineClaim> claims;    ///< For Action::advice, the claims of the other autoscalers.
+    std::vector<MachineClaim> claims;  ///< For Action::advice and Action::claims, the claims of the other autoscalers.
     AutoscaleNote note;
 };
 

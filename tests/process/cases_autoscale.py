@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shlex
+import signal
 import subprocess
 import time
 import unittest
@@ -64,7 +65,7 @@ class ScalingCluster(unittest.TestCase):
             process.wait(PATIENCE_S)
 
         self.addCleanup(end)
-        self.end_autoscale = end
+        self.autoscaler, self.end_autoscale = process, end
 
         def said():
             with open(log, encoding="utf-8") as lines:
@@ -175,9 +176,17 @@ class TwoAutoscalers(ScalingCluster):
         start("3", f'{script} remove; touch "$BEGAN"; until [ -e "$RESUME" ]; do sleep 0.2; done; {script} remove; rm "$BEGAN"')
         wait_until("the release", lambda: os.path.exists(began), 3 * PATIENCE_S)
         wait_until("gossip notices", lambda: all(node.member or node.state == "down" for node in self.cluster.status(0).nodes))
-        self.admin = self.cluster.daemons[1].admin_endpoint
-        start("4", script + " remove")
-        wait_until("a fourth member", lambda: len(self.members()) == 4, 3 * PATIENCE_S)
+        # The node that the second autoscaler polls forgets the reservation, and the first one cannot renew it.
+        first = self.autoscaler
+        first.send_signal(signal.SIGSTOP)
+        try:
+            self.cluster.daemons[1].kill()
+            self.cluster.daemons[1].start()
+            self.admin = self.cluster.daemons[1].admin_endpoint
+            start("4", script + " remove")
+            wait_until("a fourth member", lambda: len(self.members()) == 4, 3 * PATIENCE_S)
+        finally:
+            first.send_signal(signal.SIGCONT)
         with open(resume, "w", encoding="utf-8"):
             wait_until("the end of the release", lambda: not os.path.exists(began))
         self.assertEqual(self.members(), ["n1", "n2", "n3", "node-2"])

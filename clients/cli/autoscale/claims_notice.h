@@ -1,5 +1,4 @@
-// Decides when the autoscaler tells the nodes which machine names it claims. It performs no I/O, and the caller
-// supplies the time.
+// Decides when the autoscaler tells the nodes which machine names it claims. It performs no I/O.
 #pragma once
 
 #include <cstdint>
@@ -25,11 +24,11 @@ public:
     /// The claims that were sent last.
     const Claims& sent() const { return sent_; }
 
-    /// Returns the request to send to all members, or null if they already have these claims for long enough.
-    const thrift::ChangeRingRequest* due(const Claims& claims, std::int64_t now) {
-        if (claims == sent_ && (claims == Claims{} || now < again_at_)) return nullptr;
+    /// Returns the request to send to all members, or null if there is nothing to claim or withdraw. Unchanged claims
+    /// are sent again, because a node may have restarted.
+    const thrift::ChangeRingRequest* due(const Claims& claims) {
+        if (claims == Claims{} && sent_ == Claims{}) return nullptr;
         sent_ = claims;
-        again_at_ = now + (claims.requested.empty() ? renew_s : 1);
         request_.claims.clear();
         for (const std::string& name : claims.requested) add(name, true, requested_for_s_);
         for (const std::string& name : claims.reserved) add(name, false, reserved_for_s);
@@ -38,7 +37,7 @@ public:
 
 private:
     /// A reservation outlasts the longest remove command, which goes on running if its autoscaler hangs or is killed.
-    static constexpr std::int32_t reserved_for_s = 12 * 60, renew_s = 60;
+    static constexpr std::int32_t reserved_for_s = 12 * 60;
 
     void add(const std::string& name, bool is_requested, std::int32_t lasts_s) {
         thrift::MachineClaim& claim = request_.claims.emplace_back();
@@ -50,7 +49,6 @@ private:
     std::int32_t requested_for_s_;
     thrift::ChangeRingRequest request_;
     Claims sent_;
-    std::int64_t again_at_ = 0;
 };
 
 }  // namespace ashlar::cli::autoscale

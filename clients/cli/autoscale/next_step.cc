@@ -75,12 +75,6 @@ void Autoscale::returned(const std::string& node, bool well, std::int64_t now) {
     removed_.released(node, well);
 }
 
-Claims Autoscale::claims() const {
-    Claims out{machines_.awaited(), releasing_};
-    for (const auto& [name, kept] : removed_.record().kept) out.reserved.insert(name);
-    return out;
-}
-
 void Autoscale::recall(Memory memory) {
     machines_.recall(std::move(memory.ordered));
     removed_.recall(std::move(memory.removed));
@@ -142,13 +136,13 @@ bool Autoscale::is_reserved(const Seen& seen, const std::string& name) const {
 
 /// Prefers a name that another autoscaler has requested, so that the two requests result in one machine.
 std::string Autoscale::name_to_request(const Seen& seen, const std::string& datacentre) const {
-    Claims own = claims();
-    std::set<std::string> taken = seen.others.reserved;
-    taken.merge(own.requested);
-    taken.merge(own.reserved);
-    taken.merge(machines_.set_aside());
+    std::set<std::string> taken = machines_.awaited();
+    taken.insert(releasing_.begin(), releasing_.end());
+    taken.insert(seen.others.reserved.begin(), seen.others.reserved.end());
+    for (const std::string& name : machines_.unreturned(datacentre)) taken.insert(name);
     for (const std::string& name : seen.others.requested)
         if (kit::is_given_name(name, datacentre) && !taken.contains(name) && !is_in_use(seen, name)) return name;
+    taken.merge(machines_.set_aside());
     taken.merge(removed_.reserved_names());
     return free_name(seen, datacentre, taken);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <random>
 #include <utility>
 
@@ -65,15 +66,25 @@ std::optional<Route> advertised_route(const Session& session, const thrift::Node
 
 /// Sends the request to the members that are up, so that the status shows a problem whichever of them is asked. It
 /// gives up at the first one that cannot be reached, because each would delay the next poll.
-void tell_members(const Session& session, const Seen& seen, const thrift::ChangeRingRequest& request) {
+std::vector<thrift::ChangeRingResponse> tell_members(const Session& session, const Seen& seen,
+                                                     const thrift::ChangeRingRequest& request) {
+    std::vector<thrift::ChangeRingResponse> out;
     for (const thrift::NodeStanding& node : seen.nodes) {
         const auto route = node.member && node.state == "alive" ? advertised_route(session, node) : std::nullopt;
         if (!route) continue;
         Connection<thrift::AshlarAdminClient> link(*route);
         const auto status = link.ask(Repeat::never, &thrift::AshlarAdminClient::status);
-        if (!status) return;
-        if (status->node == node.node) (void)link.ask(Repeat::never, &thrift::AshlarAdminClient::change_ring, request);
+        if (!status) break;
+        if (status->node != node.node) continue;
+        auto answer = link.ask(Repeat::never, &thrift::AshlarAdminClient::change_ring, request);
+        if (answer) out.push_back(std::move(*answer));
     }
+    return out;
+}
+
+void add_claims(const thrift::ChangeRingResponse& answer, Claims& into) {
+    for (const thrift::MachineClaim& claim : answer.claims)
+        (claim.is_requested ? into.requested : into.reserved).insert(claim.name);
 }
 
 /// Returns the name by which the autoscaler knows a node. Several nodes on one machine have the machine's name.
@@ -126,8 +137,7 @@ Result<Seen> see(Session& session, const thrift::CapacityRules& rules, const std
     auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
     if (!status) return status.failure();
     Claims others;
-    for (const thrift::MachineClaim& claim : ring->claims)
-        (claim.is_requested ? others.requested : others.reserved).insert(claim.name);
+    add_claims(*ring, others);
     return Seen{.advice = ring->advice,
                 .nodes = status->nodes,
                 .moves = !ring->plan.empty() || ring->partitions_moving != 0,
@@ -186,6 +196,8 @@ std::optional<Seen> Operator::look() {
 /// A command runs only if its machine's name was claimed before the poll on which the decision rests. Of two
 /// autoscalers that decide at the same time, at least one therefore knows what the other is about to do.
 std::optional<std::vector<Step>> Operator::decide() {
+    // These include the claims that the polled node has lost in a restart.
+    std::vector<thrift::ChangeRingResponse> answers;
     for (int attempt = 0; attempt < claim_attempts; ++attempt) {
         auto seen = poll();
         if (!seen) {
@@ -193,6 +205,7 @@ std::optional<std::vector<Step>> Operator::decide() {
             return std::nullopt;
         }
         seen_ = std::move(*seen);
+        for (const thrift::ChangeRingResponse& answer : answers) add_claims(answer, seen_.others);
         if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
         if (!seen_.moves) seen_.attended = attended_ = find_attended(session_, seen_.nodes, attended_);
         machines_ = WholeMachines(seen_);
@@ -203,13 +216,14 @@ std::optional<std::vector<Step>> Operator::decide() {
             next_ = std::move(decided);
             return steps;
         }
-        claim(decided.claims());
+        answers = claim(decided.claims());
     }
     return std::vector<Step>();
 }
 
-void Operator::claim(const Claims& claims) {
-    if (const thrift::ChangeRingRequest* request = claims_.due(claims, now())) tell_all(*request);
+std::vector<thrift::ChangeRingResponse> Operator::claim(const Claims& claims) {
+    const thrift::ChangeRingRequest* request = claims_.due(claims);
+    return request == nullptr ? std::vector<thrift::ChangeRingResponse>() : tell_all(*request);
 }
 
 void Operator::withdraw() {
@@ -217,9 +231,10 @@ void Operator::withdraw() {
     if (const thrift::ChangeRingRequest* request = targets_.withdrawal()) tell_all(*request);
 }
 
-void Operator::tell_all(const thrift::ChangeRingRequest& request) {
-    ask_each(session_, request);
-    tell_members(session_, seen_, request);
+std::vector<thrift::ChangeRingResponse> Operator::tell_all(const thrift::ChangeRingRequest& request) {
+    auto out = ask_each(session_, request);
+    std::ranges::move(tell_members(session_, seen_, request), std::back_inserter(out));
+    return out;
 }
 
 void Operator::recall() {

@@ -53,7 +53,7 @@ private:
     Result<Seen> poll();
     /// Polls the cluster and decides the steps that are due. Returns nothing if no node has answered.
     std::optional<std::vector<Step>> decide();
-    void claim(const Claims& claims);
+    std::vector<thrift::ChangeRingResponse> claim(const Claims& claims);
     void log_line(const std::string& sentence);
     /// Loads the state that an earlier autoscaler has stored on the nodes.
     void recall();
@@ -64,7 +64,7 @@ private:
     void release(const Step& step);
     void run_command(const std::string& command, bool adds, const Step& step);
     void change_members(const Step& step);
-    void tell_all(const thrift::ChangeRingRequest& request);
+    std::vector<thrift::ChangeRingResponse> tell_all(const thrift::ChangeRingRequest& request);
 
     const Wanted& wanted_;
     Session& session_;
@@ -77,8 +77,8 @@ private:
     /// unchanged state is always serialised to the same text.
     const std::pair<std::int64_t, std::int64_t> clocks_;
     MachineCommands commands_;
-    TargetsNotice targets_{wanted_.rules, wanted_.look_every_s};
     ClaimsNotice claims_;
+    TargetsNotice targets_{wanted_.rules, wanted_.look_every_s, claims_.autoscaler()};
     Seen seen_;                       ///< The nodes at the last poll.
     std::set<std::string> attended_;  ///< The last value of Seen::attended.
     bool has_recalled_ = false;

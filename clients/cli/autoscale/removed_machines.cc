@@ -44,7 +44,18 @@ void RemovedMachines::force_removed(const std::string& node, std::int64_t now) {
     record_.removals.erase(node);
 }
 
+/// A member that was down and is then gone has been force-removed by an operator or by another autoscaler.
+void RemovedMachines::notice_forced_removals(const Seen& seen, std::int64_t now) {
+    for (const std::string& name : std::exchange(down_members_, {}))
+        if (!is_in_use(seen, name) && !has_left(seen, name) && !force_removed_.contains(name) &&
+            !is_being_removed(name))
+            force_removed(name, now);
+    for (const thrift::NodeStanding& node : seen.nodes)
+        if (node.member && node.state == "down" && is_own_name(node)) down_members_.insert(node.name);
+}
+
 void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaited, std::int64_t now) {
+    notice_forced_removals(seen, now);
     std::erase_if(releases_, [&](const auto& one) {
         const auto& [name, release] = one;
         return is_in_use(seen, name) || (!release.has_failed() && now - release.since >= stops_within_s);
@@ -98,6 +109,7 @@ void RemovedMachines::released(const std::string& node, bool well) {
 
 void RemovedMachines::keep_all() {
     record_ = {};
+    down_members_.clear();
     std::erase_if(releases_, [](const auto& one) { return one.second.state != Release::State::done; });
 }
 

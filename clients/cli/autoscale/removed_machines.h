@@ -18,8 +18,8 @@ public:
     struct Kept {
         Place where;
         std::int64_t since = 0;
-        /// Whether `ashlar status` names the machine. That is unnecessary if the autoscaler has force-removed the node
-        /// itself, because its log has then told the operator.
+        /// Whether `ashlar status` names the machine. That is unnecessary if the node was force-removed while it was
+        /// down, because the plan or the autoscaler's log has then told the operator.
         bool is_reported = false;
     };
     /// The state that is passed on to the next autoscaler (memory.h).
@@ -68,10 +68,13 @@ private:
         bool has_failed() const { return state == State::failed; }
     };
 
+    void notice_forced_removals(const Seen& seen, std::int64_t now);
+
     Record record_;
     /// Every name that has been in `record_.kept`. The record expires so that it stays small, but for as long as this
     /// autoscaler runs, it neither releases these machines nor reuses their names.
     std::set<std::string> force_removed_;
+    std::set<std::string> down_members_;       ///< The members with generated names that were down when last seen.
     std::map<std::string, Release> releases_;  ///< The releases that were recently started, by node name.
 };
 

@@ -17,7 +17,7 @@ using Place = std::pair<std::string, std::string>;  ///< A data centre and a rac
 /// The machine names that an autoscaler is using, which it tells the others through the nodes.
 struct Claims {
     std::set<std::string> requested;  ///< These machines have been requested, and must not be released.
-    std::set<std::string> reserved;   ///< These machines are being released or kept, and must not be requested.
+    std::set<std::string> reserved;   ///< These machines are being released, and must not be requested.
 
     bool operator==(const Claims&) const = default;
     bool includes(const Claims& other) const {

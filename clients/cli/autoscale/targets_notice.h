@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "ashlar_admin_types.h"
 
@@ -11,7 +12,8 @@ namespace ashlar::cli::autoscale {
 
 class TargetsNotice {
 public:
-    TargetsNotice(const thrift::CapacityRules& rules, std::int64_t look_every_s) {
+    TargetsNotice(const thrift::CapacityRules& rules, std::int64_t look_every_s, const std::string& autoscaler = {}) {
+        request_.__set_autoscaler(autoscaler);
         request_.action = "targets";
         request_.__set_rules(rules);
         request_.__isset.autoscale = true;

@@ -234,6 +234,9 @@ TEST_F(RingChangesTest, TheAdviceFollowsTheAutoscalersTargetsUntilTheyExpire) {
     targets.rules = server::CapacityRules{.least = 5, .short_for = seconds(10)};
     targets.note.lasts = seconds(60);
     ASSERT_TRUE(ask(targets).ring);
+    targets.autoscaler = "a second one, which exits";
+    targets.note.lasts = seconds(0);
+    ASSERT_TRUE(ask(targets).ring);
     cluster_.run(seconds(30));
     advice.action = Action::advice;
     const std::uint32_t have = ask(advice).ring->advice.at(0).have;
@@ -285,7 +288,7 @@ TEST_F(RingChangesTest, AnAutoscalerLearnsTheClaimsOfOthersUntilTheyAreReplacedO
         return out;
     };
     ASSERT_TRUE(send(Action::claims, "a", {{"n1", true, seconds(20)}, {"n2", false, seconds(600)}}).ring);
-    ASSERT_TRUE(send(Action::claims, "b", {{"n3", true, seconds(600)}}).ring);
+    EXPECT_EQ(send(Action::claims, "b", {{"n3", true, seconds(600)}}).ring->claims.size(), 2u);
     EXPECT_EQ(known_to("a"), "+n3");
     EXPECT_EQ(known_to("b"), "+n1-n2");
     cluster_.run(seconds(30));

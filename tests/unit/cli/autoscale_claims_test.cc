@@ -86,23 +86,27 @@ TEST(AutoscaleClaims, AWaitingNodeIsNotAddedWhileAnotherAutoscalerReleasesItsMac
     for (const Step& step : Autoscale(with_four_at_most).next(east.seen, 0)) EXPECT_NE(step.kind, Kind::join);
 }
 
-TEST(AutoscaleClaims, TheNameOfAForceRemovedNodeIsReserved) {
+TEST(AutoscaleClaims, ARequestIsAdoptedEvenIfThisAutoscalerWouldRestThatName) {
+    East east(3);
+    east.set_advice("short", 3, 4);
     Autoscale scale(with_four_at_most);
-    scale.gave_up("east-2", 0);
-    EXPECT_EQ(scale.claims().reserved, std::set<std::string>{"east-2"});
+    Memory memory;
+    memory.ordered.broken["east-4"] = {{"east", "r1"}, Orders::Broken::State::was_returned, 0};
+    scale.recall(memory);
+    east.seen.others.requested = {"east-4"};
+    EXPECT_EQ(scale.next(east.seen, 60).at(0).nodes.at(0), "east-4");
 }
 
-TEST(AutoscaleClaims, ClaimsAreSentWhenTheyChangeAndBeforeTheyExpire) {
+TEST(AutoscaleClaims, ClaimsAreRepeatedAtEveryPollAndWithdrawnOnce) {
     ClaimsNotice notice("a", 15);
-    EXPECT_EQ(notice.due({}, 0), nullptr);
+    EXPECT_EQ(notice.due({}), nullptr);
     const Claims reserving{{}, {"east-4"}}, requesting{{"east-5"}, {}};
-    ASSERT_NE(notice.due(reserving, 0), nullptr);
-    EXPECT_EQ(notice.due(reserving, 45), nullptr);
-    EXPECT_GT(notice.due(reserving, 60)->claims.at(0).lasts_s, 60 + 10 * 60) << "a remove command may run for so long";
-    EXPECT_TRUE(notice.due(requesting, 60)->claims.at(0).is_requested);
-    EXPECT_GT(notice.due(requesting, 75)->claims.at(0).lasts_s, 2 * 15);
-    EXPECT_TRUE(notice.due({}, 75)->claims.empty());
-    EXPECT_EQ(notice.due({}, 600), nullptr);
+    ASSERT_NE(notice.due(reserving), nullptr);
+    EXPECT_GT(notice.due(reserving)->claims.at(0).lasts_s, 10 * 60) << "a remove command may run for so long";
+    EXPECT_TRUE(notice.due(requesting)->claims.at(0).is_requested);
+    EXPECT_GT(notice.due(requesting)->claims.at(0).lasts_s, 2 * 15);
+    EXPECT_TRUE(notice.due({})->claims.empty());
+    EXPECT_EQ(notice.due({}), nullptr);
 }
 
 }  // namespace

@@ -66,6 +66,21 @@ TEST(AutoscaleReleases, ReusesANameOnlyAfterItsRemoveCommandHasSucceeded) {
     }
 }
 
+TEST(AutoscaleReleases, NeitherReusesNorReleasesANodeThatSomebodyElseHasForceRemoved) {
+    for (const bool was_down : {false, true}) {
+        East east(4);
+        Autoscale scale({.most = 5, .adds = true, .returns = true});
+        if (was_down) east.seen.nodes[3].state = "down";
+        (void)scale.next(east.seen, 0);
+        east.seen.nodes.pop_back();
+        east.set_advice("short", 3, 4);
+        const std::vector<Step> steps = scale.next(east.seen, 60);
+        ASSERT_EQ(steps.size(), 1u) << sentences(steps);
+        EXPECT_EQ(steps[0].nodes.at(0), was_down ? "east-5" : "east-4");
+        EXPECT_EQ(scale.memory().removed.kept.contains("east-4"), was_down) << "for the next autoscaler";
+    }
+}
+
 TEST(AutoscaleReleases, GivesUpAnUnfinishedReleaseAfterARestore) {
     for (const bool has_failed : {false, true}) {
         East east(4);
