@@ -61,7 +61,7 @@ std::optional<std::string> CsvRows::open() {
     if (header->refusal) return "the CSV header is not a valid row: " + header->refusal->reason;
     header_line_ = header->line;
     if (auto flaw = take_names(header->fields)) return flaw;
-    return splitter_->expect_columns(names_.size(), header->fields.size(), sample_bytes);
+    return splitter_->expect_columns(names_.size(), sample_bytes);
 }
 
 std::optional<std::string> CsvRows::take_names(const std::vector<std::string>& names) {

@@ -168,7 +168,8 @@ CsvLayout choose(std::vector<Reading> readings) {
 /// Returns why the first row may not be the header, or an empty string. `fit` compares the other rows with it.
 const char* doubt_about_header(const std::vector<SampleRow>& rows, const Fit& fit, bool may_have_title,
                                bool has_short_rows) {
-    const bool is_confirmed = fit.mostly() || fit.loosely() || (has_short_rows && fit.too_wide == 0);
+    const bool is_confirmed =
+        fit.mostly() || fit.loosely() || (has_short_rows && fit.too_wide == 0 && !are_words(rows[1]));
     if (!is_confirmed && is_table(rows)) return header_doubt;
     return may_have_title ? title_doubt : "";
 }

@@ -115,13 +115,33 @@ bool CsvSplitter::is_short(const CsvRow& row) const {
 /// supply exactly the fields that `beginning` lacks. It is 0 if there are none or if another short row follows them.
 std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t at) {
     std::size_t fields = beginning.fields().size(), bytes = 0;
-    while (fields < width_ && bytes < broken_row_bytes_max) {
+    while (fields < columns_ && bytes < broken_row_bytes_max) {
         const Span part = parse(at + bytes, assumed_escapes());
-        if (part.bytes == 0 || !part.row.is_complete() || fields + part.row.filled_fields() > columns_ + 1) return 0;
+        if (part.bytes == 0 || !part.row.is_complete()) return 0;
         fields += part.row.fields().size() - 1;
         bytes += part.bytes;
     }
-    return fields == width_ && !is_short(parse(at + bytes, assumed_escapes()).row) ? bytes : 0;
+    return fields == columns_ && !is_short(parse(at + bytes, assumed_escapes()).row) ? bytes : 0;
+}
+
+/// If the lines of a file end with surplus delimiters, both parts of a split row can have all columns. Returns the size
+/// of the following lines that supply exactly the fields and delimiters that `beginning` lacks, or 0. The next row
+/// shows how many delimiters a row has at this place, or else the previous one does.
+std::size_t CsvSplitter::rest_of_padded_row(const CsvRow& beginning) {
+    std::size_t fields = beginning.fields().size(), bytes = 0;
+    if (fields == 1 || fields > columns_ || beginning.ends_in_quotes()) return 0;
+    // This test saves parsing most rows twice.
+    const std::string_view line = lines_.peek_line(0);
+    if (line.contains(delimiter_) && line.find_last_not_of(" \r\n") != line.rfind(delimiter_)) return 0;
+    while (fields <= columns_ && bytes < broken_row_bytes_max) {
+        const Span part = parse(bytes, assumed_escapes());
+        if (part.bytes == 0 || !part.row.is_complete() || fields + part.row.filled_fields() > columns_ + 1) return 0;
+        if (part.row.fields().size() > 1 && begin_alike(beginning, part.row)) return 0;
+        fields += part.row.fields().size() - 1;
+        bytes += part.bytes;
+    }
+    const Span next = parse(bytes, assumed_escapes());
+    return fields > columns_ && fields == (fits(next.row) ? next.row.fields().size() : whole_width_) ? bytes : 0;
 }
 
 /// Judges the short row that ends `at` bytes ahead. Programs that omit empty last fields do so in many rows, so a
@@ -149,58 +169,43 @@ std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row,
 /// Call this after taking `row`. A line break in its unquoted last field would leave a next line that is not a whole
 /// row. That line is a row of its own, however, if it has several fields and begins as `row` does.
 bool CsvSplitter::may_continue(const CsvRow& row) {
-    if (row.ends_in_quotes() || width_ < 2 || row.fields().size() > columns_) return false;
+    if (row.ends_in_quotes() || columns_ < 2 || row.fields().size() > columns_) return false;
     for (std::size_t at = 0; at < broken_row_bytes_max;) {
         // This test saves parsing most rows twice.
         const std::string_view line = lines_.peek_line(at);
         const auto fields = static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1;
-        if (line.empty() || (fields == width_ && !line.contains('"'))) break;
+        if (line.empty() || (fields == columns_ && !line.contains('"'))) break;
         const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
+        if (!next.row.is_complete() || !is_blank(next))
+            return !fits(next.row) && (next.row.fields().size() == 1 || !begin_alike(row, next.row));
         at += next.bytes;
-        if (next.row.is_complete() && is_blank(next)) continue;
-        if (fits(next.row) && !may_follow(row.fields().size(), next.row)) return false;
-        return next.row.fields().size() == 1 || !begin_alike(row, next.row);
     }
     return false;
 }
 
-/// Whether `rest` can be the next part of a row that has `fields` fields so far.
-bool CsvSplitter::may_follow(std::size_t fields, const CsvRow& rest) const {
-    return fields + rest.fields().size() - 1 <= width_ && fields + rest.filled_fields() - 1 <= columns_ &&
-           !rest.begins_in_quotes();
-}
-
-/// A line break in an unquoted first field leaves a rest that has all columns. So does any line break if the lines end
-/// with enough delimiters. A row that begins as the whole rows do is not taken for such a rest.
-bool CsvSplitter::may_be_rest(const CsvRow& row) const {
-    return open_fields_ > 0 && fits(row) && may_follow(open_fields_, row) &&
-           !are_alike(whole_beginning_, row.fields().front());
-}
-
 /// Call this after taking `row`. It refuses the row if it is probably incomplete, and marks it if it may be.
 void CsvSplitter::judge_completeness(const CsvRow& row, Piece& out) {
-    const std::size_t fields = row.fields().size();
+    // A line break in an unquoted first field leaves a line of one field, and a rest that has all columns.
+    const bool may_be_rest = follows_lone_field_ && fits(row) && !row.begins_in_quotes() &&
+                             !are_alike(whole_beginning_, row.fields().front());
+    const std::size_t padded_rest = rest_of_padded_row(row);
+    out.may_be_cut = may_be_rest || padded_rest > 0 || lines_.offset() <= listed_end_;
+    if (fits(row) && !out.may_be_cut) {
+        whole_width_ = row.fields().size();
+        whole_beginning_ = row.fields().front();
+    }
     if (accepts_short_rows_) {
-        out.omits_empty_fields = fields < columns_;
+        follows_lone_field_ = false;
+        listed_end_ = std::max(listed_end_, lines_.offset() + padded_rest);
+        out.omits_empty_fields = row.fields().size() < columns_;
         met_short_row_ = met_short_row_ || out.omits_empty_fields;
         return;
     }
-    const bool is_continued = may_continue(row), is_rest = may_be_rest(row);
-    out.may_be_cut = is_continued || is_rest;
-    std::optional<std::size_t> damaged_rest;
-    if (is_short(row)) {
-        damaged_rest = rest_if_damaged(row, 0);
-    } else if (is_continued && fits(row)) {
-        // The row may lack only the delimiters at its end, which the next lines then supply.
-        if (const std::size_t rest = rest_of_split_row(row, 0); rest > 0) damaged_rest = rest;
-    }
-    if (fits(row) && !out.may_be_cut) {
-        width_ = fields;
-        whole_beginning_ = row.fields().front();
-    }
-    open_fields_ = fields < width_ && !row.ends_in_quotes() ? fields : 0;
-    if (damaged_rest) {
-        doubtful_end_ = lines_.offset() + *damaged_rest;
+    follows_lone_field_ = columns_ > 1 && row.fields().size() == 1 && !row.ends_in_quotes();
+    out.may_be_cut = out.may_be_cut || may_continue(row);
+    const auto rest = padded_rest > 0 ? padded_rest : is_short(row) ? rest_if_damaged(row, 0) : std::nullopt;
+    if (rest) {
+        doubtful_end_ = lines_.offset() + *rest;
         out.refusal = {
             "row with fewer fields than all rows around it",
             "put a field that has a line break in quotes, or use --allow-short-rows if the last fields are empty"};
@@ -251,10 +256,8 @@ std::size_t CsvSplitter::rest_of_broken_row() {
     return end;
 }
 
-std::optional<std::string> CsvSplitter::expect_columns(std::size_t count, std::size_t header_fields,
-                                                       std::size_t sample_bytes) {
+std::optional<std::string> CsvSplitter::expect_columns(std::size_t count, std::size_t sample_bytes) {
     columns_ = count;
-    width_ = header_fields;
     std::size_t rows = 0;
     for (std::size_t at = 0; at < sample_bytes && lines_.ahead(at + 1).size() > at; ++rows) {
         const Span span = interpret(at);
@@ -271,7 +274,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     Piece out{lines_.number()};
     Line line;
     if (lines_.offset() < doubtful_end_) {
-        open_fields_ = 0;
+        follows_lone_field_ = false;
         if (!lines_.next(line) || line.content().empty()) return std::nullopt;
         out.refusal = {"line that may be part of an earlier damaged row", ""};
         return out;
@@ -285,7 +288,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     const bool is_whole = span.row.is_complete() && span.bytes <= lines_.peek_bytes_max() && !hides_quote;
     if (!is_whole || may_have_swallowed_rows(span)) {
         lines_.next(line);
-        open_fields_ = hides_quote ? 1 : 0;
+        follows_lone_field_ = hides_quote;
         doubtful_end_ = lines_.offset() + (is_whole ? span.bytes - span.first_line_bytes : rest_of_broken_row());
         const char* detail = span.row.broken() ? "text after a closing quote" : "unterminated quoted field";
         out.refusal = line.too_long ? too_long() : Refusal{"row with broken quotes", detail};

@@ -28,9 +28,9 @@ public:
     CsvSplitter(Lines& lines, char delimiter, bool blanks_between, std::optional<bool> has_escapes)
         : lines_(lines), delimiter_(delimiter), blanks_between_(blanks_between), has_escapes_(has_escapes) {}
 
-    /// Call this after the header, with the numbers of its named columns and of all its fields. It examines the first
-    /// rows, and returns an error message if so many of them need escapes that the user has to decide about them.
-    std::optional<std::string> expect_columns(std::size_t count, std::size_t header_fields, std::size_t sample_bytes);
+    /// Call this after the header, with its number of columns. It examines the first rows, and returns an error
+    /// message if so many of them need escapes that the user has to decide about them.
+    std::optional<std::string> expect_columns(std::size_t count, std::size_t sample_bytes);
     /// From now on, takes every short row to omit empty last fields, whatever the rows around it suggest.
     void accept_short_rows() { accepts_short_rows_ = true; }
     /// Returns the next row that has any content, or nothing at the end of the input.
@@ -59,10 +59,9 @@ private:
     bool is_blank(const Span& span) const;
     bool is_short(const CsvRow& row) const;
     std::size_t rest_of_split_row(const CsvRow& beginning, std::size_t at);
+    std::size_t rest_of_padded_row(const CsvRow& beginning);
     std::optional<std::size_t> rest_if_damaged(const CsvRow& short_row, std::size_t at);
     bool may_continue(const CsvRow& row);
-    bool may_follow(std::size_t fields, const CsvRow& rest) const;
-    bool may_be_rest(const CsvRow& row) const;
     void judge_completeness(const CsvRow& row, Piece& out);
     bool fits(const CsvRow& row) const;
     bool may_have_swallowed_rows(const Span& span);
@@ -73,17 +72,17 @@ private:
     char delimiter_;
     bool blanks_between_;
     std::optional<bool> has_escapes_;
-    std::size_t columns_ = 0;  ///< This is 0 until the header has been read.
-    /// The number of fields in the last whole row. It exceeds `columns_` if that row ends with delimiters.
-    std::size_t width_ = 0;
-    std::size_t open_fields_ = 0;  ///< The fields of the previous row if the next one may continue it, and otherwise 0.
-    std::string whole_beginning_;  ///< The first field of a recent whole row.
+    std::size_t columns_ = 0;         ///< This is 0 until the header has been read.
     std::uint64_t doubtful_end_ = 0;  ///< The lines before this offset may belong to a damaged row.
-    std::size_t escaped_rows_ = 0;    ///< Counts the rows that only escapes make valid.
+    std::uint64_t listed_end_ = 0;  ///< The rows that end by this offset are accepted, but may be parts of a split row.
+    std::size_t escaped_rows_ = 0;  ///< Counts the rows that only escapes make valid.
     bool escapes_only_in_quotes_ = false;
     bool accepts_short_rows_ = false;
     bool met_short_row_ = false;
-    std::size_t whole_rows_ = 0;  ///< Counts the rows since the last short one.
+    bool follows_lone_field_ = false;  ///< The previous line had a single, unquoted field.
+    std::string whole_beginning_;      ///< The first field of a recent whole row.
+    std::size_t whole_width_ = 0;      ///< The number of fields in the last whole row, including surplus ones.
+    std::size_t whole_rows_ = 0;       ///< Counts the rows since the last short one.
 };
 
 }  // namespace ashlar::cli::import
