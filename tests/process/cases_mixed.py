@@ -75,6 +75,8 @@ class Serving(Mixed):
             wait_until("the rebalancing", lambda: not new.json("cluster", "status")[1]["plan"], 3 * PATIENCE_S)
         wait_until("n4 knows that it has left", lambda: cluster.status(3).removed)
         cli = Cli(old, admin=left.admin_endpoint + "," + old.admin_endpoint)
+        # After each change, the old node is briefly ahead of what it has heard from the others.
+        self.assertEqual(Cli(old)("table", "alter", "t", "--ttl", "1h").returncode, 0)
         self.assertIn(b"delete any copies in dc3", cli("table", "alter", "t", "--replicas", "dc1=1,dc2=1").stderr)
         code, altered = cli.json("table", "alter", "t", "--replicas", "dc1=1,dc2=1,dc3=1")
         self.assertEqual((code, altered["per_datacentre"]), (0, {"dc1": 1, "dc2": 1, "dc3": 1}))

@@ -32,22 +32,28 @@ bool is_up_to_date(const thrift::StatusResponse& status) {
     return 2 * confirming > members;
 }
 
+Failure unconfirmed(const std::string& node) {
+    Failure out = failed("the table was not changed, because a majority of the members has not confirmed that " + node +
+                         " knows all data centres: see `ashlar status`");
+    out.exit = Exit::few_replicas;
+    return out;
+}
+
 /// Returns the status of the node that is to make the change. It passes over nodes that are not members, as the change
 /// itself would, and gives old nodes some time to catch up.
 Result<thrift::StatusResponse> choose_node(Session& session) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(agreement_ms);
+    std::string lagging;  // The last old member that has answered.
     for (std::size_t asked = 1;; ++asked) {
         auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
         if (!status) return status;
-        const bool is_member = !status->removed && !status->members.empty();
-        const bool has_asked_all = asked >= session.admin_route.endpoints.size();
-        if (is_old_node(*status) ? is_member && is_up_to_date(*status) : is_member || has_asked_all) return status;
-        if (has_asked_all && std::chrono::steady_clock::now() > deadline) {
-            Failure out =
-                failed(kit::text("the table was not changed, because a majority of the members has not confirmed that ",
-                                 status->name, " knows all data centres: see `ashlar status`"));
-            out.exit = Exit::few_replicas;
-            return out;
+        if (!status->removed && !status->members.empty()) {
+            if (!is_old_node(*status) || is_up_to_date(*status)) return status;
+            lagging = status->name;
+        }
+        if (asked >= session.admin_route.endpoints.size()) {
+            if (lagging.empty()) return status;  // This node will refuse the change, because it is not a member.
+            if (std::chrono::steady_clock::now() > deadline) return unconfirmed(lagging);
         }
         session.admin.move_on();
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
