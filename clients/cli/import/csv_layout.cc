@@ -169,7 +169,7 @@ CsvLayout choose(std::vector<Reading> readings) {
 const char* doubt_about_header(const std::vector<SampleRow>& rows, const Fit& fit, bool may_have_title,
                                bool has_short_rows) {
     const bool is_confirmed =
-        fit.mostly() || fit.loosely() || (has_short_rows && fit.too_wide == 0 && !are_words(rows[1]));
+        fit.mostly() || fit.loosely() || (has_short_rows && fit.too_wide == 0 && is_value(rows[1].fields.front()));
     if (!is_confirmed && is_table(rows)) return header_doubt;
     return may_have_title ? title_doubt : "";
 }

@@ -19,7 +19,7 @@ struct CsvLayout {
 
 /// `sample` is the beginning of the file, or all of it if `whole` is set. The delimiter is detected if it is 0, and the
 /// header is searched for unless `at_header` says that the sample begins with it. With `has_short_rows`,
-/// rows that are shorter than the first one cast no doubt on it, unless the second one could be a header.
+/// rows that are shorter than the first one cast no doubt on it, if the second one begins with a value (see is_value).
 CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool at_header = false,
                      bool has_short_rows = false);
 

@@ -17,6 +17,9 @@ constexpr std::size_t broken_row_bytes_max = 64 * 1024, ordinary_rows_enough = 3
 /// A short row is taken to be damaged if there is no other within this many rows.
 constexpr std::size_t lone_row_distance = 100;
 
+/// How many split rows in succession are passed over in the search for a whole one.
+constexpr std::size_t split_rows_max = 5;
+
 constexpr const char* escape_advice =
     "use --escape backslash if a backslash escapes a quote in this file, or --escape none if it does not";
 
@@ -124,24 +127,41 @@ std::size_t CsvSplitter::rest_of_split_row(const CsvRow& beginning, std::size_t 
     return fields == columns_ && !is_short(parse(at + bytes, assumed_escapes()).row) ? bytes : 0;
 }
 
-/// If the lines of a file end with surplus delimiters, both parts of a split row can have all columns. Returns the size
-/// of the following lines that supply exactly the fields and delimiters that `beginning` lacks, or 0. The next row
-/// shows how many delimiters a row has at this place, or else the previous one does.
-std::size_t CsvSplitter::rest_of_padded_row(const CsvRow& beginning) {
-    std::size_t fields = beginning.fields().size(), bytes = 0;
-    if (fields == 1 || fields > columns_ || beginning.ends_in_quotes()) return 0;
+/// Joins `beginning` with the lines from `at` on, if they supply the fields that it lacks and then surplus delimiters.
+std::optional<CsvSplitter::Joined> CsvSplitter::join_padded(const CsvRow& beginning, std::size_t at) {
+    Joined out{beginning.fields().size(), at};
+    if (out.width == 1 || out.width > columns_ || beginning.ends_in_quotes()) return std::nullopt;
     // This test saves parsing most rows twice.
-    const std::string_view line = lines_.peek_line(0);
-    if (line.contains(delimiter_) && line.find_last_not_of(" \r\n") != line.rfind(delimiter_)) return 0;
-    while (fields <= columns_ && bytes < broken_row_bytes_max) {
-        const Span part = parse(bytes, assumed_escapes());
-        if (part.bytes == 0 || !part.row.is_complete() || fields + part.row.filled_fields() > columns_ + 1) return 0;
-        if (part.row.fields().size() > 1 && begin_alike(beginning, part.row)) return 0;
-        fields += part.row.fields().size() - 1;
-        bytes += part.bytes;
+    const std::string_view line = lines_.peek_line(at);
+    if (line.contains(delimiter_) && line.find_last_not_of(" \r\n") != line.rfind(delimiter_)) return std::nullopt;
+    while (out.width <= columns_) {
+        const Span part = parse(out.end, assumed_escapes());
+        const std::size_t fields = part.row.fields().size();
+        if (part.bytes == 0 || !part.row.is_complete() || out.end > broken_row_bytes_max ||
+            out.width + part.row.filled_fields() > columns_ + 1 || (fields > 1 && begin_alike(beginning, part.row)))
+            return std::nullopt;
+        out = {out.width + fields - 1, out.end + part.bytes};
     }
-    const Span next = parse(bytes, assumed_escapes());
-    return fields > columns_ && fields == (fits(next.row) ? next.row.fields().size() : whole_width_) ? bytes : 0;
+    return out;
+}
+
+/// If the lines of a file end with surplus delimiters, both parts of a split row can have all columns. Returns the size
+/// of the following lines that supply exactly what `beginning` lacks, or 0. The next row that is not split itself shows
+/// how many delimiters a row has at this place. If the file has no such row nearby, the previous one does.
+std::size_t CsvSplitter::rest_of_padded_row(const CsvRow& beginning) {
+    const auto own = join_padded(beginning, 0);
+    if (!own) return 0;
+    std::size_t width = whole_width_;
+    for (std::size_t at = own->end, rows = 0; rows < split_rows_max; ++rows) {
+        const Span next = parse(at, assumed_escapes());
+        if (const auto joined = join_padded(next.row, at + next.bytes)) {
+            at = joined->end;
+            continue;
+        }
+        if (fits(next.row) && next.row.fields().front() != first_name_) width = next.row.fields().size();
+        break;
+    }
+    return own->width == width ? own->end : 0;
 }
 
 /// Judges the short row that ends `at` bytes ahead. Programs that omit empty last fields do so in many rows, so a
@@ -190,7 +210,10 @@ void CsvSplitter::judge_completeness(const CsvRow& row, Piece& out) {
                              !are_alike(whole_beginning_, row.fields().front());
     const std::size_t padded_rest = rest_of_padded_row(row);
     out.may_be_cut = may_be_rest || padded_rest > 0 || lines_.offset() <= listed_end_;
-    if (fits(row) && !out.may_be_cut) {
+    if (columns_ == 0) first_name_ = row.fields().front();
+    if (row.fields().front() == first_name_) {
+        whole_width_ = 0;  // A header may have surplus delimiters that its rows lack.
+    } else if (fits(row) && !out.may_be_cut) {
         whole_width_ = row.fields().size();
         whole_beginning_ = row.fields().front();
     }

@@ -49,6 +49,12 @@ private:
         std::optional<Refusal> refusal = {};
     };
 
+    /// A row that is made of several lines.
+    struct Joined {
+        std::size_t width = 0;  ///< The number of its fields, including surplus ones.
+        std::size_t end = 0;    ///< How far ahead it ends.
+    };
+
     Span parse(std::size_t at, CsvRow::Escapes escapes);
     Span parse_with_escapes(std::size_t at);
     Span interpret(std::size_t at);
@@ -59,6 +65,7 @@ private:
     bool is_blank(const Span& span) const;
     bool is_short(const CsvRow& row) const;
     std::size_t rest_of_split_row(const CsvRow& beginning, std::size_t at);
+    std::optional<Joined> join_padded(const CsvRow& beginning, std::size_t at);
     std::size_t rest_of_padded_row(const CsvRow& beginning);
     std::optional<std::size_t> rest_if_damaged(const CsvRow& short_row, std::size_t at);
     bool may_continue(const CsvRow& row);
@@ -80,6 +87,7 @@ private:
     bool accepts_short_rows_ = false;
     bool met_short_row_ = false;
     bool follows_lone_field_ = false;  ///< The previous line had a single, unquoted field.
+    std::string first_name_;           ///< The first field of the header, which recurs if files are concatenated.
     std::string whole_beginning_;      ///< The first field of a recent whole row.
     std::size_t whole_width_ = 0;      ///< The number of fields in the last whole row, including surplus ones.
     std::size_t whole_rows_ = 0;       ///< Counts the rows since the last short one.

@@ -247,6 +247,7 @@ TEST(Csv, FilesWithAndWithoutDelimitersAtTheirLineEndsCanBeConcatenated) {
     const CsvColumns strict{.key = "key", .value = "value", .doubtful = CsvColumns::Doubtful::refused};
     EXPECT_EQ(read_csv(padded + plain, strict), (Texts{"Ann=1", "Bob=", "Cy=2", "Di=", "Ed=", "Fay=3"}));
     EXPECT_EQ(read_csv(plain + padded, strict), (Texts{"Cy=2", "Di=", "Ed=", "Fay=3", "Ann=1", "Bob="}));
+    EXPECT_EQ(read_csv("key,value\nDi,2\nEd,\n" + padded, strict), (Texts{"Di=2", "Ed=", "Ann=1", "Bob="}));
     EXPECT_EQ(read_csv("key,value,\nAnn,1\nBob,\nCy,3\nDi,\n", strict), (Texts{"Ann=1", "Bob=", "Cy=3", "Di="}));
 }
 
@@ -261,7 +262,7 @@ TEST(Csv, IfShortRowsAreAllowedEveryRowMayBeShortOrHaveOnlyItsKey) {
     const CsvColumns allowing{.key = "id", .value = "name", .doubtful = CsvColumns::Doubtful::accepted};
     EXPECT_EQ(read_csv("id,name\n1,a\n2\n3,c\n", allowing), (Texts{"1=a", "2=", "3=c"}));
     EXPECT_EQ(read_csv("id,name,city,note\n1,a,York\n2,b,Hull\n", allowing), (Texts{"1=a", "2=b"}));
-    EXPECT_NE(read_csv("Sales,North,South,West\nid,name,note\n1,a,b\n2,c,d\n", allowing).front().find("--header-line"),
+    EXPECT_NE(read_csv("Sales,North,South,West\nid,name,2024\n1,a,b\n2,c,d\n", allowing).front().find("--header-line"),
               std::string::npos);
     Lines lines(text_source("id,name,\n1,a,\n2,b\nc,\n3,d,\n"), 4096);
     CsvRows reader(lines, allowing);

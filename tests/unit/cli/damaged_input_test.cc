@@ -322,7 +322,7 @@ DamagedFile file_with_split_fields(std::mt19937& chance, const std::string& endi
     for (std::size_t row = 0, rows = 20 + chance() % 200; row < rows; ++row) {
         std::vector<std::string> fields(columns, "tea");
         fields[0] = has_ids ? std::to_string(row) : word(row);
-        const bool is_damaged = file.may_damage_next() && chance() % 20 == 0;
+        const bool is_damaged = (!ending.empty() || file.may_damage_next()) && chance() % 10 == 0;
         if (is_damaged)
             fields[chance() % columns] += one_of(chance, std::array{"\n", "\n\n", "\nor\n"}) + ("x" + word(row));
         std::string text = fields[0];
