@@ -432,7 +432,7 @@ struct AutoscaleNote {
 /** A machine name that an autoscaler is using. Nodes pass it on to the other autoscalers (since 1.0.0). */
 struct MachineClaim {
   1: string name
-  /** True if the machine has been requested. Otherwise it is being released, and its name must not be reused. */
+  /** True if the machine has been requested. Otherwise its name must not be given to a new machine. */
   2: bool is_requested
   3: i32 lasts_s
 }

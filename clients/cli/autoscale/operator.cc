@@ -222,7 +222,7 @@ std::optional<std::vector<Step>> Operator::decide() {
 }
 
 std::vector<thrift::ChangeRingResponse> Operator::claim(const Claims& claims) {
-    const thrift::ChangeRingRequest* request = claims_.due(claims);
+    const thrift::ChangeRingRequest* request = claims_.due(claims, now());
     return request == nullptr ? std::vector<thrift::ChangeRingResponse>() : tell_all(*request);
 }
 

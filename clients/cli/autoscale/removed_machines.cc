@@ -1,6 +1,7 @@
 #include "autoscale/removed_machines.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace ashlar::cli::autoscale {
@@ -70,6 +71,7 @@ void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaite
         return now - one.second.since >= kept_for_s || (!seen.moves && is_in_use(seen, one.first));
     });
     if (!seen.moves) {
+        std::erase_if(force_removed_, [&](const std::string& name) { return is_in_use(seen, name); });
         for (const std::string& name : std::exchange(record_.removals, {})) {
             if (is_in_use(seen, name)) continue;  // The removal was cancelled.
             if (has_left(seen, name)) {
@@ -117,6 +119,11 @@ std::set<std::string> RemovedMachines::reserved_names() const {
     std::set<std::string> out = force_removed_;
     for (const auto& [name, where] : record().unreleased) out.insert(name);
     return out;
+}
+
+std::set<std::string> RemovedMachines::kept_names() const {
+    const auto names = std::views::keys(record_.kept);
+    return {names.begin(), names.end()};
 }
 
 std::vector<std::string> RemovedMachines::troubles(const Seen& seen, const std::string& datacentre) const {

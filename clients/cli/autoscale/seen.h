@@ -18,6 +18,8 @@ using Place = std::pair<std::string, std::string>;  ///< A data centre and a rac
 struct Claims {
     std::set<std::string> requested;  ///< These machines have been requested, and must not be released.
     std::set<std::string> reserved;   ///< These machines are being released, and must not be requested.
+    /// These machines are left to the operator. Other autoscalers receive them as reserved.
+    std::set<std::string> kept = {};
 
     bool operator==(const Claims&) const = default;
     bool includes(const Claims& other) const {

@@ -81,6 +81,23 @@ TEST(AutoscaleReleases, NeitherReusesNorReleasesANodeThatSomebodyElseHasForceRem
     }
 }
 
+TEST(AutoscaleReleases, AForceRemovedNodeThatHasBeenRebuiltIsTreatedLikeAnyOther) {
+    for (const bool dies_again : {false, true}) {
+        East east(4);
+        Autoscale scale({.most = 5, .adds = true, .returns = true});
+        scale.gave_up("east-4", 0);
+        (void)scale.next(east.seen, 3600);
+        if (dies_again) east.seen.nodes[3].state = "down";
+        (void)scale.next(east.seen, 3615);
+        east.seen.nodes[3].member = false;
+        east.seen.nodes[3].epoch = 1;
+        east.seen.epoch = 2;
+        east.set_advice("steady", 3, 3);
+        EXPECT_EQ(sentences(scale.next(east.seen, 3630)), dies_again ? "" : "east-4 has left the cluster\n");
+        EXPECT_EQ(scale.memory().removed.kept.contains("east-4"), dies_again);
+    }
+}
+
 TEST(AutoscaleReleases, GivesUpAnUnfinishedReleaseAfterARestore) {
     for (const bool has_failed : {false, true}) {
         East east(4);
