@@ -66,6 +66,8 @@ class Tree:
         subprocess.run(["tar", "-x", "-C", self.source], input=archive.stdout, check=True)
         for path in "kernel", "clients/cli", "plugins":
             (self.build / path).symlink_to(pathlib.Path(current).resolve() / path)
+        # A test compares the man page with the CLI's help, so the two must belong to the same release.
+        shutil.copytree(ROOT / "packaging/man", self.source / "packaging/man", dirs_exist_ok=True)
         (self.source / "build-languages").symlink_to(ROOT / "build-languages")
         (self.build / "meson-info/intro-tests.json").write_text("[]", encoding="utf-8")
         subprocess.run(["thrift", "-r", "--gen", "py", "-out", self.build / "interfaces/thrift", self.source / "interfaces/thrift/ashlar_admin.thrift"],
