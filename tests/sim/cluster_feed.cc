@@ -79,7 +79,8 @@ void Cluster::make_feed_clients() {
     context.delivered = [this](const std::string& table, Instant began, const OwnedAnswer::One& item) {
         if (table == SerialClients::table) serial_->record_delivery(began, item);
     };
-    context.may_have_lost_a_log = [this] {
+    context.may_have_lost_a_log = [this](bool was_behind) {
+        if (was_behind && !feed_faults_.metadata.departures.list.empty()) return true;
         const bool has_one_replica = storm_.by_site.empty() && storm_.replicas == 1;
         const bool has_local_quorum_of_one = std::ranges::count(storm_.by_site, 1u) != 0;
         const std::size_t harmless = has_local_quorum_of_one ? 0 : 1;
@@ -103,12 +104,12 @@ bool Cluster::has_joined_and_left() const {
 /// Counts the joining nodes that a cancellation has removed before followers could finish their change logs, because
 /// they were still receiving writes or the rebalancing had only just taken a step.
 void Cluster::count_cut_logs(const ledger::Agreed& next) {
-    constexpr Duration time_to_read = seconds(5);
     FeedFaults& faults = feed_faults_;
     const ledger::Agreed& before = faults.metadata;
     if (next.epoch() <= before.epoch()) return;
     const auto is_joint = [](const port::RingSpan& span) { return span.stage == port::MoveStage::joint; };
-    if (std::ranges::any_of(before.move.spans, is_joint) || agenda_.now() < faults.stepped_at + time_to_read)
+    if (std::ranges::any_of(before.move.spans, is_joint) ||
+        agenda_.now() < faults.stepped_at + FeedContext::time_to_read)
         for (const Member& member : before.ring.members)
             if (next.member(member.node) == nullptr) ++faults.cut_logs;
     if (next.move.spans != before.move.spans) faults.stepped_at = agenda_.now();

@@ -11,6 +11,8 @@
 namespace ashlar::sim {
 
 struct FeedContext {
+    /// How long a leaving member stays so that followers can finish its change log.
+    static constexpr Duration time_to_read = seconds(5);
     enum class Phase : std::uint8_t {
         faults,   ///< Followers sleep, lose responses and repeat old positions.
         calm,     ///< Followers behave correctly, and only poll or wait.
@@ -27,7 +29,7 @@ struct FeedContext {
     /// Receives each key that a follower was given, with the time at which its call began.
     std::function<void(const std::string& table, Instant began, const OwnedAnswer::One&)> delivered = nullptr;
     /// Whether two nodes, or the only replica of some keys, may have left before a follower read their change logs.
-    std::function<bool()> may_have_lost_a_log = [] { return false; };
+    std::function<bool(bool was_behind)> may_have_lost_a_log = [](bool) { return false; };
     Phase phase = Phase::faults;
     std::uint64_t calls = 0;
     FeedCounts counts{};
