@@ -166,10 +166,12 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
         }
     }
     if (round.step == Step::looking_up) return;
-    if (round.step_began + SilentNodes::after <= now)
+    if (round.step_began + SilentNodes::after <= now) {
         for (const Voter& voter : round.votes.voters)
             if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self())
                 parts_.silent.note(voter.node, now);
+        if (round.step == Step::reading) repeat_read(turn, round);
+    }
     if (round.step == Step::confirming) ask_for_promises(turn, round, true);
     count_votes(turn, round);
 }

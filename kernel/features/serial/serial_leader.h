@@ -78,6 +78,8 @@ private:
         std::uint32_t number = 0;  ///< Identifies the step, so that responses to earlier steps are ignored.
         Instant step_began, until;
         SerialVotes votes;
+        /// What the read step has asked of the replicas, until that request has been repeated.
+        std::optional<SerialRead::Wants> read_to_repeat;
         Bytes latest;                      ///< The latest entry found so far, or empty.
         request::Reservation large_claim;  ///< Covers `latest` if it is large.
         std::uint64_t own_digest = 0;
@@ -124,6 +126,7 @@ private:
     void begin_round(const port::Turn& turn, Round& round);
     void read_done(const port::Turn& turn, base::SlotId name, const request::LocalReadResult& answer) override;
     void read_owners(const port::Turn& turn, Round& round, bool is_complete);
+    void repeat_read(const port::Turn& turn, Round& round);
     void confirm(const port::Turn& turn, Round& round);
     void ask_for_promises(const port::Turn& turn, Round& round, bool all);
     void decide(const port::Turn& turn, Round& round, bool is_stored);

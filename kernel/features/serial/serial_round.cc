@@ -1,5 +1,6 @@
 // The part of SerialLeader that runs the steps of one round.
 #include <algorithm>
+#include <utility>
 
 #include "features/serial/key_changes.h"
 #include "features/serial/reported_error.h"
@@ -114,8 +115,8 @@ void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_com
     const bool only_reads = std::ranges::all_of(
         round.served, [](const Asked& asked) { return asked.request.kind == SerialRequest::Kind::get; });
     const bool wants_sync = only_reads && !round.latest.empty();
-    const wire::Message read =
-        read_of(turn, round, wants_sync ? SerialRead::Wants::synced_entry : SerialRead::Wants::entry);
+    round.read_to_repeat = wants_sync ? SerialRead::Wants::synced_entry : SerialRead::Wants::entry;
+    const wire::Message read = read_of(turn, round, *round.read_to_repeat);
     const Sequence applied = parts_.engine.applied();
     for (Voter& voter : round.votes.voters) {
         if (voter.node != parts_.catalogue.self()) {
@@ -129,6 +130,16 @@ void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_com
         voter.state = waits ? Voter::State::asked : Voter::State::yes;
     }
     count_votes(turn, round);
+}
+
+/// Asks the silent replicas once more. A replica drops its vote if it has no connection to this node yet, as after this
+/// node's restart. Either response is valid, because both requests have the same ballot.
+void SerialLeader::repeat_read(const port::Turn& turn, Round& round) {
+    const auto wants = std::exchange(round.read_to_repeat, std::nullopt);
+    if (!wants || round.votes.is_won(round.majority())) return;
+    for (const Voter& voter : round.votes.voters)
+        if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self())
+            (void)parts_.send(turn, voter.node, read_of(turn, round, *wants));
 }
 
 void SerialLeader::confirm(const port::Turn& turn, Round& round) {
