@@ -58,8 +58,8 @@ private:
     Machine* machine_ = nullptr;
     bool is_stopped_ = false;
     std::optional<Instant> caught_up_at_;  ///< Set if the last page reported "caught up" and no unreachable node.
-    std::optional<Instant> behind_since_;  ///< Since when every page has had keys and has left more to read.
-    bool was_behind_ = false;              ///< That has lasted longer than a leaving member waits.
+    std::optional<Instant> behind_since_;  ///< When the current backlog of changes began.
+    bool was_behind_ = false;              ///< A backlog has lasted longer than FeedContext::time_to_read.
     Instant last_delivery_{0};
     std::string last_response_ = "none";
 };
