@@ -79,12 +79,13 @@ void Cluster::make_feed_clients() {
     context.delivered = [this](const std::string& table, Instant began, const OwnedAnswer::One& item) {
         if (table == SerialClients::table) serial_->record_delivery(began, item);
     };
-    context.may_have_lost_a_log = [this](bool was_behind) {
-        if (was_behind && !feed_faults_.metadata.departures.list.empty()) return true;
+    context.departures = [this] { return feed_faults_.metadata.departures.list.size(); };
+    context.may_have_lost_a_log = [this](std::size_t unread_logs) {
         const bool has_one_replica = storm_.by_site.empty() && storm_.replicas == 1;
         const bool has_local_quorum_of_one = std::ranges::count(storm_.by_site, 1u) != 0;
         const std::size_t harmless = has_local_quorum_of_one ? 0 : 1;
-        return feed_faults_.cut_logs > harmless || (has_one_replica && has_joined_and_left());
+        return feed_faults_.cut_logs + unread_logs > harmless || (has_one_replica && unread_logs != 0) ||
+               (has_one_replica && has_joined_and_left());
     };
     feed_ = std::make_unique<FeedClients>(*town_, std::move(context), std::move(setup), random.next());
 }

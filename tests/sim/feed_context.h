@@ -29,7 +29,10 @@ struct FeedContext {
     /// Receives each key that a follower was given, with the time at which its call began.
     std::function<void(const std::string& table, Instant began, const OwnedAnswer::One&)> delivered = nullptr;
     /// Whether two nodes, or the only replica of some keys, may have left before a follower read their change logs.
-    std::function<bool(bool was_behind)> may_have_lost_a_log = [](bool) { return false; };
+    /// The argument is the number of nodes that left while this follower had a backlog.
+    std::function<bool(std::size_t)> may_have_lost_a_log = [](std::size_t) { return false; };
+    /// Returns how many members have left so far.
+    std::function<std::size_t()> departures = [] { return std::size_t{0}; };
     Phase phase = Phase::faults;
     std::uint64_t calls = 0;
     FeedCounts counts{};

@@ -80,13 +80,15 @@ void Follower::handle_answer(const OwnedAnswer& answer, Instant began, bool wait
     // A member that is unreachable at the first call may force a second snapshot later, so allow one.
     if (is_page && !copy_.has_position() && answer.followed.unreachable != 0) habits_.keeps_up = false;
     // Small pages can keep a follower from reaching the end of a member's log before that member has left.
+    const std::size_t before = std::exchange(departures_seen_, context_.departures());
+    if (behind_since_ && now - *behind_since_ > FeedContext::time_to_read && departures_seen_ > before)
+        unread_logs_ += departures_seen_ - before;
     if (is_page && (answer.followed.is_caught_up || answer.items.empty()))
         behind_since_.reset();
     else if (is_page && !behind_since_)
         behind_since_ = now;
-    was_behind_ = was_behind_ || (behind_since_ && now - *behind_since_ > FeedContext::time_to_read);
     if (habits_.keeps_up && copy_.has_position() && answer.followed.snapshot_begins &&
-        !context_.may_have_lost_a_log(was_behind_))
+        !context_.may_have_lost_a_log(unread_logs_))
         problem = "it has kept up, but is given a second snapshot";
     if (habits_.limit != 0 && answer.items.size() > habits_.limit) problem = "a page exceeds the limit";
     // Expect all acknowledged writes only from a call that does not wait. A waiting call relies on notifications, which

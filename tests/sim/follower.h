@@ -59,7 +59,9 @@ private:
     bool is_stopped_ = false;
     std::optional<Instant> caught_up_at_;  ///< Set if the last page reported "caught up" and no unreachable node.
     std::optional<Instant> behind_since_;  ///< When the current backlog of changes began.
-    bool was_behind_ = false;              ///< A backlog has lasted longer than FeedContext::time_to_read.
+    std::size_t departures_seen_ = 0;      ///< The value of FeedContext::departures() at the last response.
+    /// How many members left when a backlog had lasted longer than FeedContext::time_to_read.
+    std::size_t unread_logs_ = 0;
     Instant last_delivery_{0};
     std::string last_response_ = "none";
 };
