@@ -23,6 +23,7 @@ void KeyStage::begin(port::CreateTable order) {
 }
 
 void KeyStage::build(Cast cast, Sabotage sabotage) {
+    storm_.link_delay_max = cast.link_delay_max;
     swarm_.limits.convergence_target = seconds(3);
     swarm_.limits.tombstone_grace = seconds(10);
     if (!cast.has_hints) swarm_.limits.hint_bytes = 0;

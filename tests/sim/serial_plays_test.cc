@@ -418,6 +418,27 @@ TEST(SerialScripts, AReplicaThatMissedRecordsDoesNotApplyARetryAgain) {
     expect_to_detect(a_replica_misses_records_of_a_busy_key, Sabotage::reuse_marker);
 }
 
+TEST(SerialScripts, ALeaderAsksAgainForVotesThatWereLost) {
+    const auto outcome = perform(
+        [](SerialStage& stage) {
+            stage.restart({0});
+            stage.get_another({0, {1, 2}});  // This gets the replicas to store a promise for the restarted node.
+            stage.lose_votes(2);
+            stage.expect_service({0, {1, 2}}, 1);
+        },
+        Sabotage::none);
+    EXPECT_EQ(outcome.anomaly, "");
+    EXPECT_EQ(outcome.trouble, "");
+}
+
+TEST(SerialScripts, TwoLeadersOfABusyKeyLetEachOtherFinish) {
+    // A write that a takeover has interrupted can drop out of the key's request history before it is retried. That
+    // happens to a fifth of the 500 writes if each leader takes the lead back at once.
+    const auto outcome = perform([](SerialStage& stage) { EXPECT_LE(stage.compete(seconds(10)), 10u); }, Sabotage::none,
+                                 {.link_delay_max = milliseconds(50)});
+    EXPECT_EQ(outcome.trouble, "");
+}
+
 TEST(SerialScripts, EveryMistakeInTheProtocolModelHasAScriptedTest) {
     ASSERT_EQ(std::size(staged) + 1, winner::mistake_names.size());
     for (std::size_t i = 0; i < std::size(staged); ++i) EXPECT_EQ(static_cast<std::size_t>(staged[i].of_model), i + 1);

@@ -28,6 +28,11 @@ bool SerialStage::holds_back(std::size_t from, std::size_t to, const wire::Messa
     const bool leads = via_ && via_->leader == from;
     // Withhold forwarded requests, so that the node that the script has chosen ends up leading the request itself.
     if (wire::holds_one_of<serial::SerialRequest>(message)) return true;
+    if (competes_) return false;
+    if (wire::holds_one_of<serial::SerialVote>(message) && votes_to_lose_ != 0) {
+        --votes_to_lose_;
+        return true;
+    }
     if (wire::holds_one_of<serial::SerialRead>(message)) return !leads || !via_->reads.contains(to);
     if (wire::holds_one_of<serial::SerialWrite>(message)) return !leads || !via_->writes.contains(to);
     return wire::holds_one_of<wire::PushState, wire::Decided>(message) && ignorant_.contains(to);
@@ -91,6 +96,29 @@ void SerialStage::get_another(const Via& via) {
     while (ring.partition_of(driver().token_of(order.item.key)) == ring.partition_of(stored_as_.token))
         order.item.key += '+';
     ask(via, order);
+}
+
+std::size_t SerialStage::compete(Duration length) {
+    const Ring& ring = driver().agreed().ring;
+    OwnedOrder order;
+    order.call = port::Call::put;
+    order.table = table;
+    order.timeout = stage_deadline;
+    order.item.key = key_ + '+';
+    while (ring.partition_of(driver().token_of(order.item.key)) != ring.partition_of(stored_as_.token))
+        order.item.key += '+';
+    order.item.overwrite = true;
+    const auto failed = std::make_shared<std::size_t>(0);
+    competes_ = true;
+    for (const Instant end = agenda_.now() + length; agenda_.now() < end; wait(milliseconds(20))) {
+        at(0).send(order, [failed](const OwnedAnswer& answer) {
+            if (answer.kind != OwnedAnswer::Kind::reply) ++*failed;
+        });
+        at(1).send(order, [](const OwnedAnswer&) {});
+    }
+    wait(stage_deadline + seconds(1));
+    competes_ = false;
+    return *failed;
 }
 
 bool SerialStage::read(const Via& via) {

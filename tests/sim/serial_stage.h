@@ -46,6 +46,12 @@ public:
     /// Writes `value`, and settles a request that was never sent. It is an anomaly if either call fails.
     void expect_service(const Via& via, std::uint64_t value);
 
+    /// Withholds this many of the next votes.
+    void lose_votes(std::size_t count) { votes_to_lose_ = count; }
+    /// Makes machines 0 and 1 lead at the same time, while both write to another key of the partition every 20 ms.
+    /// Returns how many writes failed at machine 0. Those at machine 1 may fail, because their forwarding is withheld.
+    std::size_t compete(Duration length);
+
     /// Lets anti-entropy and compaction run until every replica has purged the key's tombstone.
     void purge();
     /// From now on, these machines still vote on changes of the cluster metadata, but do not learn the outcomes.
@@ -69,6 +75,8 @@ private:
     std::uint8_t requests_ = 0;
     std::optional<Via> via_;
     Places ignorant_;
+    std::size_t votes_to_lose_ = 0;
+    bool competes_ = false;
 };
 
 }  // namespace ashlar::sim

@@ -47,10 +47,16 @@ std::optional<SerialPromises::Refusal> SerialPromises::promise(const port::Turn&
                        std::max(promised.ballot.round, forgotten_round_)};
     if (auto refusal = lease(turn, ballot.round)) return refusal;
     const bool leads = ballot.node == catalogue_.self();
-    if (leads && promised.ballot.round != 0 && promised.ballot.node != ballot.node) takeovers_.add();
+    const bool changes_leader = promised.ballot.node != ballot.node;
+    if (leads && promised.ballot.round != 0 && changes_leader) takeovers_.add();
     kit::invariant(promised.ballot < ballot && ballot.round <= changes_.state().round_lease,
                    "promised serial ballots rise and stay within the stored lease");
-    promised = Promised{ballot, leads};
+    promised.ballot = ballot;
+    promised.leads = leads;
+    if (leads)
+        promised.taken_over_at.reset();
+    else if (changes_leader)
+        promised.taken_over_at = turn.now.steady;
     return {};
 }
 
@@ -80,11 +86,16 @@ kit::SerialBallot SerialPromises::ballot_to_lead(TableId table, Token token) {
     return {term_, std::max({promised.ballot.round, forgotten_round_, round_seen_}) + 1, catalogue_.self()};
 }
 
-void SerialPromises::stop_leading(TableId table, Token token, const kit::SerialBallot& ballot,
-                                  std::uint64_t round_seen) {
+void SerialPromises::stop_leading(TableId table, Token token, const kit::SerialBallot& ballot) {
+    if (Promised& promised = of(table, token); promised.ballot == ballot) promised.leads = false;
+}
+
+void SerialPromises::outbid(Instant now, TableId table, Token token, const kit::SerialBallot& ballot,
+                            std::uint64_t round_seen) {
     if (round_seen < static_cast<std::uint64_t>(kit::SerialEntry::number_max) / 4)
         round_seen_ = std::max(round_seen_, round_seen);
-    if (Promised& promised = of(table, token); promised.ballot == ballot) promised.leads = false;
+    Promised& promised = of(table, token);
+    if (promised.ballot == ballot && std::exchange(promised.leads, false)) promised.taken_over_at = now;
 }
 
 /// Whether the tombstone purge cutoff can advance by more than a grace period. Advancing it takes a new epoch, which is

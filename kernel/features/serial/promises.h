@@ -41,8 +41,12 @@ public:
     std::optional<Refusal> promise(const port::Turn& turn, TableId table, Token token, const kit::SerialBallot& ballot);
     /// Returns the ballot under which this node leads, or a new one if it does not lead. Pass it to promise() next.
     kit::SerialBallot ballot_to_lead(TableId table, Token token);
-    /// Gives up `ballot`, because a replica has promised a higher round or a write under it was not confirmed.
-    void stop_leading(TableId table, Token token, const kit::SerialBallot& ballot, std::uint64_t round_seen = 0);
+    /// Gives up `ballot`, for example because a write under it was not confirmed.
+    void stop_leading(TableId table, Token token, const kit::SerialBallot& ballot);
+    /// Gives up `ballot`, because a replica has promised the higher round `round_seen`.
+    void outbid(Instant now, TableId table, Token token, const kit::SerialBallot& ballot, std::uint64_t round_seen);
+    /// Returns when this node last learned that another node had begun to lead the partition, if that node still does.
+    std::optional<Instant> taken_over_at(TableId table, Token token) { return of(table, token).taken_over_at; }
 
     /// Returns the times against which the leader checks request IDs. `purged_before` is the tombstone purge cutoff
     /// that applies to the round.
@@ -58,6 +62,7 @@ private:
     struct Promised {
         kit::SerialBallot ballot;
         bool leads = false;
+        std::optional<Instant> taken_over_at;
     };
     Promised& of(TableId table, Token token);
     std::optional<Refusal> lease(const port::Turn& turn, std::uint64_t round);

@@ -33,12 +33,21 @@ std::optional<Error> SerialLeader::reason_to_hand_over(const port::Turn& turn, c
     return fail(Code::timed_out, "the leader of the key cannot reach a majority of the replicas");
 }
 
+/// Two replicas lead in turn while the nodes disagree about which one responds. If each took the lead back at once, it
+/// would interrupt the other between its read and its write, and neither would finish.
+Instant SerialLeader::yield_until(const Round& round) {
+    const auto taken_over_at = parts_.promises.taken_over_at(round.table, round.token);
+    return taken_over_at ? *taken_over_at + std::min(vote_time_ + vote_time_, SilentNodes::after) : Instant{0};
+}
+
+/// A replica that sends but does not receive never stays silent for long, so only probes reveal it.
+bool SerialLeader::is_unresponsive(NodeId node, Instant now) const {
+    return parts_.silent.is(node, now) || probes_.is_unreachable(node, now);
+}
+
 void SerialLeader::probe_late_voters(const port::Turn& turn, const Round& round) {
-    if (round.votes.is_won(round.majority())) return;
-    for (const Voter& voter : round.votes.voters)
-        if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self() &&
-            voter.asked + probe_after <= turn.now.steady)
-            probe(turn, voter.node, round.entry_key());
+    for (const Voter& voter : awaited_peers(round))
+        if (voter.asked + probe_after <= turn.now.steady) probe(turn, voter.node, round.entry_key());
 }
 
 /// A probe asks for a promise of round 0, which replicas of every release refuse at once and without side effects.

@@ -2,6 +2,8 @@
 #include "features/serial/serial_leader.h"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 #include "kit/text.h"
 #include "request/replica/send_queue_rules.h"
@@ -138,6 +140,11 @@ void SerialLeader::begin_step(const port::Turn& turn, Round& round, Step step) {
         looks_.set(round.id.index, std::min(turn.now.steady + first, round.until));
 }
 
+void SerialLeader::yield(const port::Turn& turn, Round& round, Instant until) {
+    begin_step(turn, round, Step::yielding);
+    looks_.set(round.id.index, std::min({until, turn.now.steady + working_every, round.until}));
+}
+
 void SerialLeader::pump(const port::Turn& turn) {
     while (const auto index = looks_.take_due(turn.now.steady)) look_at(turn, rounds_.at(rounds_.tenant(*index)));
 }
@@ -146,12 +153,12 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
     const Instant now = turn.now.steady;
     // For the slow log, record the replicas that have not responded as silent. If one responds later, the cause that it
     // reports is used instead.
-    for (const Voter& voter : round.votes.voters)
-        if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self())
-            round.waits.note(turn, voter.asked, wire::WaitCause::silent, voter.node);
+    for (const Voter& voter : awaited_peers(round))
+        round.waits.note(turn, voter.asked, wire::WaitCause::silent, voter.node);
     if (round.until <= now)
         return give_up(turn, round, fail(Code::timed_out, "timed out waiting for a majority of the replicas"));
-    looks_.set(round.id.index, std::min(now + working_every, round.until));
+    const Instant silent_at = round.step_began + SilentNodes::after;
+    looks_.set(round.id.index, std::min({now + working_every, round.until, now < silent_at ? silent_at : port::never}));
     // A leader that is cut off lets its round go on, because the network may only be slow, but no longer asks the
     // routers to wait.
     probe_late_voters(turn, round);
@@ -166,10 +173,14 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
         }
     }
     if (round.step == Step::looking_up) return;
-    if (round.step_began + SilentNodes::after <= now) {
-        for (const Voter& voter : round.votes.voters)
-            if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self())
-                parts_.silent.note(voter.node, now);
+    if (round.step == Step::yielding) {
+        // The requests keep their order, because a client may have sent several for this key.
+        std::ranges::move(round.waiting, std::back_inserter(round.served));
+        round.waiting = std::exchange(round.served, {});
+        return next_round(turn, round);
+    }
+    if (silent_at <= now) {
+        for (const Voter& voter : awaited_peers(round)) parts_.silent.note(voter.node, now);
         if (round.step == Step::reading) repeat_read(turn, round);
     }
     if (round.step == Step::confirming) ask_for_promises(turn, round, true);

@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <vector>
 
 #include "base/deadlines.h"
@@ -62,7 +63,7 @@ private:
         request::Waits waits = {};  ///< What the request waited for before its round began.
         std::string error = {};     ///< Owns the error message of `answer`.
     };
-    enum class Step : std::uint8_t { looking_up, reading, confirming, writing };
+    enum class Step : std::uint8_t { yielding, looking_up, reading, confirming, writing };
     /// A key with pending requests, and the state of its current round.
     struct Round {
         base::SlotId id;
@@ -100,6 +101,8 @@ private:
     /// Returns the round that is waiting for the step with this ID (name_of()), or nullptr.
     Round* find(base::SlotId name);
     void begin_step(const port::Turn& turn, Round& round, Step step);
+    /// Puts off the round until `until`, when it begins again together with the requests that have arrived meanwhile.
+    void yield(const port::Turn& turn, Round& round, Instant until);
     void look_at(const port::Turn& turn, Round& round);
     void respond(const port::Turn& turn, NodeId to, const SerialResponse& response);
     void reject(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
@@ -114,6 +117,10 @@ private:
     // Defined in serial_handover.cc.
     /// Returns the reason why another replica should lead this request, or nothing if this node should try.
     std::optional<Error> reason_to_hand_over(const port::Turn& turn, const SerialRequest& request);
+    /// Returns the time until which another node that has just begun to lead is left alone, or a time in the past.
+    Instant yield_until(const Round& round);
+    /// Whether it is not worth waiting for this replica's vote.
+    bool is_unresponsive(NodeId node, Instant now) const;
     /// Probes the replicas that the round has been waiting for.
     void probe_late_voters(const port::Turn& turn, const Round& round);
     void probe(const port::Turn& turn, NodeId node, const EntryKey& key);
@@ -141,6 +148,12 @@ private:
     Voter& own_vote(Round& round) const {
         return kit::existing(round.votes.find(parts_.catalogue.self()), "a leader is a replica of its key");
     }
+    /// Returns a view of the other replicas whose votes are outstanding.
+    auto awaited_peers(const Round& round) const {
+        return std::views::filter(round.votes.voters, [self = parts_.catalogue.self()](const Voter& voter) {
+            return voter.state == Voter::State::asked && voter.node != self;
+        });
+    }
     static base::SlotId name_of(const Round& round) { return {round.id.index, round.number}; }
     static wire::Ref ref_of(const Round& round) { return {std::uint64_t{round.number} << 32 | round.id.index}; }
     /// Returns a hash of the key, this node's entry and the ballot, which identifies the entry in `found_stored_`.
@@ -159,6 +172,7 @@ private:
     std::vector<std::uint64_t> found_stored_;
     SteadyExpiry steady_expiry_;
     ReplicaProbes probes_;
+    Duration vote_time_{0};  ///< The longest time that a recent vote has taken. It decays with each faster vote.
     /// The last term in which a request has shown this node to be behind, and when that first happened.
     Epoch outdated_term_;
     Instant outdated_since_{0};

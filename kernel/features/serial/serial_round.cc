@@ -54,6 +54,7 @@ void SerialLeader::begin_round(const port::Turn& turn, Round& round) {
     if (table == nullptr) return give_up(turn, round, fail(Code::not_found, "the table has been dropped"));
     if (!parts_.catalogue.is_read_here(*table, round.token))
         return give_up(turn, round, fail(Code::conflict, "the key has moved to other replicas"));
+    if (const Instant until = yield_until(round); turn.now.steady < until) return yield(turn, round, until);
     round.ballot = parts_.promises.ballot_to_lead(round.table, round.token);
     if (const auto refusal = parts_.promises.promise(turn, round.table, round.token, round.ballot))
         return give_up(turn, round, refusal->error);
@@ -137,9 +138,7 @@ void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_com
 void SerialLeader::repeat_read(const port::Turn& turn, Round& round) {
     const auto wants = std::exchange(round.read_to_repeat, std::nullopt);
     if (!wants || round.votes.is_won(round.majority())) return;
-    for (const Voter& voter : round.votes.voters)
-        if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self())
-            (void)parts_.send(turn, voter.node, read_of(turn, round, *wants));
+    for (const Voter& voter : awaited_peers(round)) (void)parts_.send(turn, voter.node, read_of(turn, round, *wants));
 }
 
 void SerialLeader::confirm(const port::Turn& turn, Round& round) {
@@ -175,7 +174,9 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const SerialVote& v
     if (voter == nullptr || voter->state != Voter::State::asked) return;
     round->waits.note_response(turn, voter->asked, from, vote.waited, parts_.members);
     // A replica has promised a higher ballot. This round may still succeed, but the next needs a higher ballot.
-    if (vote.promised != 0) parts_.promises.stop_leading(round->table, round->token, round->ballot, vote.promised);
+    if (vote.promised != 0)
+        parts_.promises.outbid(turn.now.steady, round->table, round->token, round->ballot, vote.promised);
+    vote_time_ = std::max(turn.now.steady - voter->asked, Duration{vote_time_.us - vote_time_.us / 8});
     if (vote.fault.none())
         parts_.silent.voted(from);
     else if (const auto code = static_cast<Code>(vote.fault.code); code == Code::conflict || code == Code::overloaded)
@@ -218,7 +219,7 @@ void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
     // After a conflict, silent replicas count as failed, because retrying the round is faster than waiting for them.
     if (!round.trouble.detail.empty() && round.trouble.code == Code::conflict)
         for (Voter& voter : round.votes.voters)
-            if (voter.state == Voter::State::asked && parts_.silent.is(voter.node, turn.now.steady))
+            if (voter.state == Voter::State::asked && is_unresponsive(voter.node, turn.now.steady))
                 voter.state = Voter::State::no;
     if (round.step == Step::confirming) ask_for_promises(turn, round, false);
     if (round.votes.is_in_reach(round.majority())) return;
@@ -245,7 +246,7 @@ void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
     // from an outdated disk may lack data without knowing it.
     const bool waits = std::ranges::any_of(round.votes.voters, [&](const Voter& voter) {
         return voter.state == Voter::State::asked && turn.now.steady < round.step_began + SilentNodes::after &&
-               !parts_.silent.is(voter.node, turn.now.steady);
+               !is_unresponsive(voter.node, turn.now.steady);
     });
     if (waits) return;
     // A replica that has answered "not yet" may be the only one with the latest entry, so the round is retried.
@@ -253,7 +254,7 @@ void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
         return give_up(turn, round, fail(Code::conflict, "a replica of the key is not ready yet"));
     const kit::SerialBallot made = open_or_none(round.latest)->ballot;
     if (made > round.ballot) {
-        parts_.promises.stop_leading(round.table, round.token, round.ballot, made.round);
+        parts_.promises.outbid(turn.now.steady, round.table, round.token, round.ballot, made.round);
         return give_up(turn, round, fail(Code::conflict, "another node has taken over as the partition's leader"));
     }
     const bool is_stored =
