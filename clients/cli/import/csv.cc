@@ -50,6 +50,8 @@ std::optional<std::string> CsvRows::find_header() {
     if (!layout.flaw.empty()) return layout.flaw;
     splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes);
     if (has_short_rows) splitter_->accept_short_rows();
+    if (columns_.doubtful == CsvColumns::Doubtful::refused)
+        splitter_->doubt_irregular_rows([this](const auto& fields) { return is_header(fields); });
     if (columns_.header_line == 0) lines_.take(layout.header_at);
     return std::nullopt;
 }
@@ -194,7 +196,8 @@ Found CsvRows::next() {
         out = piece->refusal ? refuse(piece->refusal->reason, piece->refusal->detail) : record_of(piece->fields);
     if (out.kind == Found::Kind::record && piece->may_be_cut && is_strict)
         out = refuse("row that may have been split by a line break",
-                     "put a field that has a line break in quotes, or correct the line above or below");
+                     "put a field that has a line break in quotes, and give this line and those next to it as many "
+                     "fields as the others");
     if (out.kind == Found::Kind::record) {
         const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
         if (std::ranges::any_of(piece->fields, has_backslash)) with_backslashes_.add(piece->line);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bitset>
 #include <cctype>
+#include <map>
 
 #include "import/csv_layout.h"
 
@@ -203,13 +204,32 @@ bool CsvSplitter::may_continue(const CsvRow& row) {
     return false;
 }
 
+/// Call this after taking `row`. The first rows below a header show how many fields are usual up to the next header,
+/// because files that were concatenated may differ in their surplus delimiters.
+bool CsvSplitter::is_irregular(const CsvRow& row) {
+    if (!is_header_ || columns_ == 0) return false;
+    if (is_header_(row.fields())) usual_width_ = 0;
+    if (is_header_(row.fields()) || !fits(row)) return false;
+    if (usual_width_ == 0) {
+        std::map<std::size_t, std::size_t> rows_by_width{{row.fields().size(), 1}};
+        for (std::size_t at = 0, rows = 0; rows < lone_row_distance && at < lines_.peek_bytes_max(); ++rows) {
+            const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
+            if (next.bytes == 0 || is_header_(next.row.fields())) break;
+            if (fits(next.row) && !is_blank(next)) ++rows_by_width[next.row.fields().size()];
+            at += next.row.is_complete() ? next.bytes : next.first_line_bytes;
+        }
+        usual_width_ = std::ranges::max_element(rows_by_width, {}, [](const auto& one) { return one.second; })->first;
+    }
+    return row.fields().size() != usual_width_;
+}
+
 /// Call this after taking `row`. It refuses the row if it is probably incomplete, and marks it if it may be.
 void CsvSplitter::judge_completeness(const CsvRow& row, Piece& out) {
     // A line break in an unquoted first field leaves a line of one field, and a rest that has all columns.
     const bool may_be_rest = follows_lone_field_ && fits(row) && !row.begins_in_quotes() &&
-                             !are_alike(whole_beginning_, row.fields().front());
+                             (is_header_ || !are_alike(whole_beginning_, row.fields().front()));
     const std::size_t padded_rest = rest_of_padded_row(row);
-    out.may_be_cut = may_be_rest || padded_rest > 0 || lines_.offset() <= listed_end_;
+    out.may_be_cut = is_irregular(row) || may_be_rest || padded_rest > 0 || lines_.offset() <= listed_end_;
     if (columns_ == 0) first_name_ = row.fields().front();
     if (row.fields().front() == first_name_) {
         whole_width_ = 0;  // A header may have surplus delimiters that its rows lack.

@@ -4,8 +4,10 @@
 // row or a part of another row's text, that line gets a refusal of its own. It is thus neither stored nor overlooked.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "import/csv_row.h"
@@ -24,6 +26,9 @@ public:
         bool may_be_cut = false;          ///< The row may be a part of one that a line break has split.
     };
 
+    /// Says whether a row repeats the header.
+    using HeaderTest = std::function<bool(const std::vector<std::string>&)>;
+
     /// `has_escapes` says whether a backslash is an escape character, and is empty if the user has not said.
     CsvSplitter(Lines& lines, char delimiter, bool blanks_between, std::optional<bool> has_escapes)
         : lines_(lines), delimiter_(delimiter), blanks_between_(blanks_between), has_escapes_(has_escapes) {}
@@ -33,6 +38,9 @@ public:
     std::optional<std::string> expect_columns(std::size_t count, std::size_t sample_bytes);
     /// From now on, takes every short row to omit empty last fields, whatever the rows around it suggest.
     void accept_short_rows() { accepts_short_rows_ = true; }
+    /// From now on, marks every row that a line break could have produced, however ordinary its contents look. Such a
+    /// row has more or fewer fields than most, or lies next to a line of one field.
+    void doubt_irregular_rows(HeaderTest is_header) { is_header_ = std::move(is_header); }
     /// Returns the next row that has any content, or nothing at the end of the input.
     std::optional<Piece> next();
     /// Whether the user or a row has shown that the file has escapes.
@@ -69,6 +77,7 @@ private:
     std::size_t rest_of_padded_row(const CsvRow& beginning);
     std::optional<std::size_t> rest_if_damaged(const CsvRow& short_row, std::size_t at);
     bool may_continue(const CsvRow& row);
+    bool is_irregular(const CsvRow& row);
     void judge_completeness(const CsvRow& row, Piece& out);
     bool fits(const CsvRow& row) const;
     bool may_have_swallowed_rows(const Span& span);
@@ -85,6 +94,8 @@ private:
     std::size_t escaped_rows_ = 0;  ///< Counts the rows that only escapes make valid.
     bool escapes_only_in_quotes_ = false;
     bool accepts_short_rows_ = false;
+    HeaderTest is_header_;         ///< This is set only if irregular rows are doubted.
+    std::size_t usual_width_ = 0;  ///< The most common number of fields, or 0 if it is not known yet.
     bool met_short_row_ = false;
     bool follows_lone_field_ = false;  ///< The previous line had a single, unquoted field.
     std::string first_name_;           ///< The first field of the header, which recurs if files are concatenated.

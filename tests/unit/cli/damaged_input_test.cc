@@ -21,7 +21,7 @@ constexpr unsigned damaged_input_seeds = 300;
 struct DamagedFile {
     struct Meant {
         std::string key, value;
-        bool is_damaged = false;
+        bool is_damaged = false;  ///< The reader may refuse the record.
         std::uint64_t first_line = 0, last_line = 0;
     };
     std::string text;
@@ -244,8 +244,8 @@ TEST(DamagedInput, ACsvRowThatHasLostADelimiterOrItsEndIsRefused) {
         DamagedFile file{"id,text,n,unit\n", {}};
         for (int i = 0, last_damaged = -200; i < 400; ++i) {
             const std::string key = "k" + std::to_string(i);
-            // A strict import also refuses a row whose unquoted last field may continue in the damaged one.
-            std::string row = key + (is_strict ? ",tea,7,\"cups\"" : ",tea,7,cups");
+            // A strict import also refuses a row whose unquoted first or last field may continue in the damaged one.
+            std::string row = is_strict ? '"' + key + "\",tea,7,\"cups\"" : key + ",tea,7,cups";
             const bool is_damaged = i - last_damaged > (is_strict ? 1 : 101) && chance() % 20 == 0;
             if (is_damaged) last_damaged = i;
             if (is_damaged) row = damaged_short_row(chance, key + ",tea,7,cups");
@@ -291,7 +291,10 @@ TEST(DamagedInput, ACsvRowWithALineBreakInItsLastFieldIsListedOrWithStrictRefuse
             const bool is_damaged = chance() % 10 == 0;
             if (is_damaged) cut_lines.insert(file.line());
             const std::string key = std::to_string(rows), text = is_damaged ? one_of(chance, texts) : "tea";
-            file.add({key, text, is_damaged}, key + ",7," + text);
+            // A row below a line of one field could be the rest of a row whose key has a line break.
+            const std::size_t last_line = file.text.rfind('\n', file.text.size() - 2) + 1;
+            const bool is_doubtful = file.text.find(',', last_line) == std::string::npos;
+            file.add({key, text, is_damaged || is_doubtful}, key + ",7," + text);
             file.text += "\n";
         }
         SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
@@ -354,6 +357,32 @@ TEST(DamagedInput, NoPartOfACsvRowIsStoredSilentlyWhereverALineBreakHasSplitIt) 
                 ASSERT_TRUE(found.is_short || found.may_be_cut) << "line " << found.line;
             }
         }
+    }
+}
+
+TEST(DamagedInput, WithStrictNoPartOfASplitCsvRowIsStoredWhateverItsFieldsLookLike) {
+    for (unsigned seed = 0; seed < 4 * damaged_input_seeds && !HasFailure(); ++seed) {
+        std::mt19937 chance(seed);
+        const std::size_t columns = 2 + chance() % 3;
+        const std::string ending(chance() % 8, ',');
+        DamagedFile file{std::string("id,text,a,b").substr(0, 3 + 2 * columns) + (seed % 2 == 0 ? ending : "") + "\n",
+                         {}};
+        const std::size_t rows = 5 + chance() % 200, damaged = chance() % rows;
+        for (std::size_t row = 0; row < rows; ++row) {
+            std::vector<std::string> fields(columns, std::to_string(row));
+            if (row == damaged)
+                fields[chance() % columns] += one_of(chance, std::array{"\n999", "\n\n999", "\n998\n999"});
+            std::string text = fields[0];
+            for (std::size_t i = 1; i < columns; ++i) text += "," + fields[i];
+            // The neighbours of the damaged row may be refused too.
+            file.add({fields[0], fields[1], row + 1 >= damaged && row <= damaged + 1}, text + ending);
+            file.text += "\n";
+        }
+        SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
+        Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
+        CsvRows reader(lines, {.key = "id", .value = "text", .header_line = 1, .doubtful = doubtful_rows(true)});
+        ASSERT_EQ(reader.open(), std::nullopt);
+        expect_accounted_for(file, reader, true, false);
     }
 }
 
