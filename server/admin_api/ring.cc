@@ -190,6 +190,8 @@ void fill_ring(const RingReport& report, thrift::ChangeRingResponse& answer) {
         one.lasts_s = static_cast<std::int32_t>(claim.lasts.us / seconds(1).us);
     }
     answer.__isset.claims = !report.claims.empty();
+    for (const auto& [name, ago] : report.force_removed) answer.force_removed_s_ago[name] = ago.us / seconds(1).us;
+    answer.__isset.force_removed_s_ago = !report.force_removed.empty();
     answer.autoscale.sentences = report.note.sentences;
     answer.autoscale.memory = report.note.memory;
     answer.autoscale.written_s = report.note.written_s;

@@ -171,7 +171,7 @@ Result<void> RunningNode::run() {
         start_.written, [this](std::string stage) { start_.progress.enter(std::move(stage)); },
         [this](const std::string& clients_at) { return start_.http.reached_at(clients_at); }, admin_at_};
     if (auto started = host_.start(start); !started) return started;
-    modules_.emplace(*host_.node());
+    modules_.emplace(*host_.node(), process_.directory->own.get());
     tokens_.emplace(host_.node()->guard(), meter_);
     loop_.on_busy([this](port::BusyMeasured& busy) {
         busy.clients = start_.http.client_times(loop_.now().steady);

@@ -23,7 +23,7 @@ Module& attach(node::Node& node, Arguments&&... arguments) {
 
 }  // namespace
 
-OperatorModules::OperatorModules(node::Node& node)
+OperatorModules::OperatorModules(node::Node& node, Disk* files)
     : ring_view(node.metadata().changes, node.peers().members, node.metadata().replicators) {
     const node::Environment environment = node.environment();
     const node::Metadata metadata = node.metadata();
@@ -32,7 +32,8 @@ OperatorModules::OperatorModules(node::Node& node)
     const node::Controls controls = node.controls();
     auto& watch = attach<CapacityWatch>(node, metadata.changes, peers.members, metadata.replicators, environment.log);
     capacity = &watch;
-    attach<RingChanges>(node, controls.ring_mover, controls.load_survey, watch, metadata);
+    const auto& removals = attach<ForcedRemovals>(node, environment, metadata, peers, files);
+    attach<RingChanges>(node, controls.ring_mover, controls.load_survey, watch, removals, metadata);
     attach<KeyExplain>(node, environment, metadata, peers, storage);
     attach<Checkpoints>(node, environment, metadata, peers, storage);
     attach<UsageExchange>(node, environment, metadata, peers, storage, controls);

@@ -14,7 +14,8 @@ class StopCheck;
 
 /// The node owns the modules. The members here give access to their state for as long as the node exists.
 struct OperatorModules {
-    explicit OperatorModules(node::Node& node);
+    /// `files` is the data directory, or null if the modules should store nothing.
+    explicit OperatorModules(node::Node& node, Disk* files = nullptr);
 
     const AdminJobs* jobs = nullptr;
     const CapacityWatch* capacity = nullptr;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,13 @@ public:
         return {};
     }
 
+    /// Ends the requests for machines whose nodes have joined, which an autoscaler that has stopped cannot do itself.
+    void end_requests(const std::set<std::string>& joined) {
+        std::erase_if(held_,
+                      [&](const Held& one) { return one.claim.is_requested && joined.contains(one.claim.name); });
+    }
+
+    bool empty() const { return held_.empty(); }
     /// Returns the claims of all other autoscalers, each with the time that it has left.
     std::vector<MachineClaim> of_others(const std::string& autoscaler, Instant now) const {
         std::vector<MachineClaim> out;

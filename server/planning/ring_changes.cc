@@ -329,6 +329,8 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
             if (asked.action == Action::advice)
                 report.advice = capacity_.advice(asked.rules.value_or(capacity_.rules_in_use()));
             report.claims = claims_.of_others(asked.autoscaler, turn.now.steady);
+            for (const auto& [name, at] : removals_.list())
+                report.force_removed[name] = Duration{std::max<std::int64_t>(turn.now.wall.us - at.us, 0)};
             return send_report(turn, request, report);
     }
 }
@@ -338,6 +340,10 @@ void RingChanges::send_report(const port::Turn& turn, const port::AdminRequest& 
         return !guard_.allows(request.user, kit::right::read, access::table_named(agreed(), hot.table));
     });
     turn.effects.answer(request.ticket, std::move(report));
+}
+
+void RingChanges::decided(const port::Turn&, const ledger::Agreed&, const ledger::Agreed& now) {
+    if (!claims_.empty()) claims_.end_requests(member_machines(now, names_));
 }
 
 void RingChanges::pump(const port::Turn& turn) {

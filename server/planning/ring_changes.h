@@ -18,6 +18,7 @@
 #include "node/interfaces.h"
 #include "server/planning/agreement_check.h"
 #include "server/planning/capacity_watch.h"
+#include "server/planning/forced_removals.h"
 #include "server/planning/machine_claims.h"
 #include "server/planning/move_estimate.h"
 #include "server/planning/named_edits.h"
@@ -32,17 +33,19 @@ namespace ashlar::server {
 class RingChanges final : public node::Module {
 public:
     RingChanges(const balance::RingMover& mover, balance::LoadSurvey& survey, CapacityWatch& capacity,
-                const node::Metadata& metadata)
+                const ForcedRemovals& removals, const node::Metadata& metadata)
         : parts_(mover.parts()),
           names_(parts_.changes, parts_.members),
           agreement_(parts_.changes, parts_.members),
           mover_(mover),
           survey_(survey),
           capacity_(capacity),
+          removals_(removals),
           guard_(metadata.guard),
           catalogue_(metadata.catalogue) {}
 
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
+    void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) override;
     void pump(const port::Turn& turn) override;
 
 private:
@@ -86,6 +89,7 @@ private:
     const balance::RingMover& mover_;
     balance::LoadSurvey& survey_;
     CapacityWatch& capacity_;
+    const ForcedRemovals& removals_;
     MachineClaims claims_;
     access::Guard& guard_;
     const tables::Catalogue& catalogue_;

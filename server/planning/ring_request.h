@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -130,6 +131,8 @@ struct RingReport {
     std::vector<std::string> waiting;    ///< The names of the nodes that are waiting to join.
     std::vector<CapacityAdvice> advice;  ///< The result of Action::advice.
     std::vector<MachineClaim> claims;  ///< For Action::advice and Action::claims, the claims of the other autoscalers.
+    /// For the same actions, the time since each machine in ForcedRemovals::list() lost its nodes.
+    std::map<std::string, Duration> force_removed;
     AutoscaleNote note;
 };
 

@@ -12,7 +12,7 @@ import urllib.request
 
 from cases_elastic import PatientTraffic
 from cluster import QUICK, Cluster
-from harness import (BUILD, PATIENCE_S, ROOT, Workspace, clean_environment, command_again, command_of, daemon_of, plugin_directory,
+from harness import (BUILD, PATIENCE_S, ROOT, Cli, Workspace, clean_environment, command_again, command_of, daemon_of, plugin_directory,
                      wait_until)
 
 SCRIPT = os.path.join(ROOT, "packaging", "autoscale", "local-node")
@@ -285,6 +285,39 @@ class AutoscaleOfFourNodes(ScalingCluster):
         self.assertIn("needs a replacement for n3, which is down: requesting node-1 in rack ", said())
         self.assertIn("n3 is down: replacing it with node-1\nn3 has been force-removed. Release its machine", said())
         self.assertNotIn("node-2", said())
+
+    def test_an_autoscaler_that_starts_after_a_forced_removal_avoids_that_name_until_it_is_rebuilt(self):
+        def machine(action):
+            subprocess.run([SCRIPT, action], env={**self.environment, "ASHLAR_NODE": "node-1"}, check=action == "add")
+
+        def change(*words):
+            wait_until("a plan", lambda: Cli(self.cluster.daemons[0])("cluster", "plan", *words).returncode == 0)
+            self.ashlar("cluster", "commit", json.loads(self.ashlar("--json", "cluster", "plan", *words))["plan"])
+            wait_until("rebalancing", lambda: not json.loads(self.ashlar("--json", "cluster", "status")).get("plan"), 3 * PATIENCE_S)
+
+        def requested():
+            said = self.run_autoscale("--min-nodes", "6", "--max-nodes", "6", "--scale-up-after", "5s", "--machine-time", "0s", "--every", "1",
+                                      "--dry-run", "--add-command", "true")
+            wait_until("a request", lambda: "requesting" in said(), 3 * PATIENCE_S)
+            self.end_autoscale()
+            return re.findall(r"requesting (node-\d)", said())[0]
+
+        self.addCleanup(machine, "remove")
+        machine("add")
+        change("--join", "node-1")
+        machine("remove")
+        change("--dead", "node-1")
+        for daemon in self.cluster.daemons:
+            daemon.kill()
+        for daemon in self.cluster.daemons:
+            daemon.start()
+        self.assertEqual(requested(), "node-2")
+        machine("add")
+        change("--join", "node-1")
+        change("--leave", "node-1")
+        machine("remove")
+        wait_until("the node to be down", lambda: all(node.state == "down" for node in self.cluster.status(0).nodes if not node.member))
+        self.assertEqual(requested(), "node-1")
 
     def test_nobody_is_told_to_release_a_dead_node_that_holds_the_last_copy(self):
         self.ashlar("table", "create", "single", "--replicas", "1")

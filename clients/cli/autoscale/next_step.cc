@@ -137,7 +137,7 @@ bool Autoscale::is_reserved(const Seen& seen, const std::string& name) const {
 /// Prefers a name that another autoscaler has requested, so that the two requests result in one machine.
 std::string Autoscale::name_to_request(const Seen& seen, const std::string& datacentre) const {
     std::set<std::string> taken = machines_.awaited();
-    taken.merge(removed_.kept_names());
+    taken.merge(removed_.kept_names(seen));
     taken.insert(releasing_.begin(), releasing_.end());
     taken.insert(seen.others.reserved.begin(), seen.others.reserved.end());
     for (const std::string& name : machines_.unreturned(datacentre)) taken.insert(name);

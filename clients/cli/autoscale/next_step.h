@@ -75,7 +75,7 @@ public:
     /// carrying out the steps of next().
     std::map<std::string, std::string> troubles(const Seen& seen, std::int64_t now) const;
     /// Returns the names that this autoscaler is using, including those in the steps that next() has returned.
-    Claims claims() const { return {machines_.awaited(), releasing_, removed_.kept_names()}; }
+    Claims claims() const { return {machines_.awaited(), releasing_}; }
     Memory memory() const { return {machines_.memory(), removed_.record()}; }
     /// Restores the state of an earlier autoscaler. Call this before the first next().
     void recall(Memory memory);

@@ -82,9 +82,11 @@ std::vector<thrift::ChangeRingResponse> tell_members(const Session& session, con
     return out;
 }
 
-void add_claims(const thrift::ChangeRingResponse& answer, Claims& into) {
+/// Adds what one node knows about machine names.
+void add_names(const thrift::ChangeRingResponse& answer, Seen& into) {
     for (const thrift::MachineClaim& claim : answer.claims)
-        (claim.is_requested ? into.requested : into.reserved).insert(claim.name);
+        (claim.is_requested ? into.others.requested : into.others.reserved).insert(claim.name);
+    into.force_removed.insert(answer.force_removed_s_ago.begin(), answer.force_removed_s_ago.end());
 }
 
 /// Returns the name by which the autoscaler knows a node. Several nodes on one machine have the machine's name.
@@ -136,16 +138,15 @@ Result<Seen> see(Session& session, const thrift::CapacityRules& rules, const std
     if (!ring) return ring.failure();
     auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
     if (!status) return status.failure();
-    Claims others;
-    add_claims(*ring, others);
-    return Seen{.advice = ring->advice,
-                .nodes = status->nodes,
-                .moves = !ring->plan.empty() || ring->partitions_moving != 0,
-                .epoch = std::min(ring->epoch, status->epoch),
-                .is_from_former_member = status->removed,
-                .is_paused = ring->paused,
-                .responder = status->name,
-                .others = std::move(others)};
+    Seen out{.advice = ring->advice,
+             .nodes = status->nodes,
+             .moves = !ring->plan.empty() || ring->partitions_moving != 0,
+             .epoch = std::min(ring->epoch, status->epoch),
+             .is_from_former_member = status->removed,
+             .is_paused = ring->paused,
+             .responder = status->name};
+    add_names(*ring, out);
+    return out;
 }
 
 Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, Return give_back)
@@ -156,7 +157,7 @@ Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, R
       next_(Rules{wanted.most, wanted.rules.least, !wanted.add_command.empty(), wanted.replace_dead_after_s,
                   !wanted.remove_command.empty(), wanted.rules.machine_time_s}),
       clocks_(now(), time_of_day()),
-      claims_(random_id(), wanted.look_every_s) {}
+      claims_(random_id()) {}
 
 Result<Seen> Operator::poll() {
     for (std::size_t asked = 1;; ++asked) {
@@ -196,7 +197,7 @@ std::optional<Seen> Operator::look() {
 /// A command runs only if its machine's name was claimed before the poll on which the decision rests. Of two
 /// autoscalers that decide at the same time, at least one therefore knows what the other is about to do.
 std::optional<std::vector<Step>> Operator::decide() {
-    // These include the claims that the polled node has lost in a restart.
+    // These include what the polled node has lost in a restart, or has never known.
     std::vector<thrift::ChangeRingResponse> answers;
     for (int attempt = 0; attempt < claim_attempts; ++attempt) {
         auto seen = poll();
@@ -205,7 +206,7 @@ std::optional<std::vector<Step>> Operator::decide() {
             return std::nullopt;
         }
         seen_ = std::move(*seen);
-        for (const thrift::ChangeRingResponse& answer : answers) add_claims(answer, seen_.others);
+        for (const thrift::ChangeRingResponse& answer : answers) add_names(answer, seen_);
         if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
         if (!seen_.moves) seen_.attended = attended_ = find_attended(session_, seen_.nodes, attended_);
         machines_ = WholeMachines(seen_);
@@ -222,12 +223,13 @@ std::optional<std::vector<Step>> Operator::decide() {
 }
 
 std::vector<thrift::ChangeRingResponse> Operator::claim(const Claims& claims) {
-    const thrift::ChangeRingRequest* request = claims_.due(claims, now());
+    const thrift::ChangeRingRequest* request = claims_.due(claims);
     return request == nullptr ? std::vector<thrift::ChangeRingResponse>() : tell_all(*request);
 }
 
 void Operator::withdraw() {
-    claim({});
+    // The requested machines go on starting, so other autoscalers must still count them.
+    claim({next_.claims().requested, {}});
     if (const thrift::ChangeRingRequest* request = targets_.withdrawal()) tell_all(*request);
 }
 

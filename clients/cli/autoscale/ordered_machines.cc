@@ -148,6 +148,8 @@ std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(const Seen
         // that an earlier autoscaler began but did not see finish.
         if (!returns_ || broken.state == BrokenState::was_returned || now - broken.since < retry_most_s) continue;
         if (seen.others.requested.contains(name)) continue;
+        // No node may have appeared because the add command found the machine of a force-removed node.
+        if (broken.state == BrokenState::runs_on && seen.force_removed.contains(name)) continue;
         broken = {broken.where, BrokenState::is_returned_now, now};
         out.emplace_back(name, broken.where);
     }
@@ -215,8 +217,14 @@ std::vector<std::string> OrderedMachines::troubles(const Seen& seen, const std::
             last->why + ") and " +
             (has_others ? "is trying the other racks first" : "has no other rack to try: see the autoscaler's log"));
     }
-    for (const std::string& name : unreturned(datacentre))
-        if (!is_given_back(name)) left.push_back(name);
+    for (const std::string& name : unreturned(datacentre)) {
+        if (is_given_back(name)) continue;
+        if (seen.force_removed.contains(name))
+            out.push_back("has not released " + name +
+                          ", which never joined and may be the machine of a force-removed node: release it yourself");
+        else
+            left.push_back(name);
+    }
     if (!left.empty()) out.push_back("has not released machines that never joined: stop " + kit::joined(left));
     return out;
 }

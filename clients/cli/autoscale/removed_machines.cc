@@ -1,7 +1,6 @@
 #include "autoscale/removed_machines.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 namespace ashlar::cli::autoscale {
@@ -45,25 +44,15 @@ void RemovedMachines::force_removed(const std::string& node, std::int64_t now) {
     record_.removals.erase(node);
 }
 
-/// A member that was down and is then gone has been force-removed by an operator or by another autoscaler.
-void RemovedMachines::notice_forced_removals(const Seen& seen, std::int64_t now) {
-    for (const std::string& name : std::exchange(down_members_, {}))
-        if (!is_in_use(seen, name) && !has_left(seen, name) && !force_removed_.contains(name) &&
-            !is_being_removed(name))
-            force_removed(name, now);
-    for (const thrift::NodeStanding& node : seen.nodes)
-        if (node.member && node.state == "down" && is_own_name(node)) down_members_.insert(node.name);
-}
-
 void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaited, std::int64_t now) {
-    notice_forced_removals(seen, now);
     std::erase_if(releases_, [&](const auto& one) {
         const auto& [name, release] = one;
         return is_in_use(seen, name) || (!release.has_failed() && now - release.since >= stops_within_s);
     });
     for (const thrift::NodeStanding& node : seen.nodes) {
         const std::string& name = node.name;
-        if (!is_former_member(node) || !is_own_name(node) || force_removed_.contains(name)) continue;
+        if (!is_former_member(node) || !is_own_name(node)) continue;
+        if (force_removed_.contains(name) || seen.force_removed.contains(name)) continue;
         if (!awaited.contains(name) && !is_in_use(seen, name) && !releases_.contains(name))
             record_.unreleased.try_emplace(name);
     }
@@ -74,7 +63,7 @@ void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaite
         std::erase_if(force_removed_, [&](const std::string& name) { return is_in_use(seen, name); });
         for (const std::string& name : std::exchange(record_.removals, {})) {
             if (is_in_use(seen, name)) continue;  // The removal was cancelled.
-            if (has_left(seen, name)) {
+            if (has_left(seen, name) && !seen.force_removed.contains(name)) {
                 record_.unreleased.try_emplace(name);
                 continue;
             }
@@ -111,7 +100,6 @@ void RemovedMachines::released(const std::string& node, bool well) {
 
 void RemovedMachines::keep_all() {
     record_ = {};
-    down_members_.clear();
     std::erase_if(releases_, [](const auto& one) { return one.second.state != Release::State::done; });
 }
 
@@ -121,9 +109,12 @@ std::set<std::string> RemovedMachines::reserved_names() const {
     return out;
 }
 
-std::set<std::string> RemovedMachines::kept_names() const {
-    const auto names = std::views::keys(record_.kept);
-    return {names.begin(), names.end()};
+std::set<std::string> RemovedMachines::kept_names(const Seen& seen) const {
+    std::set<std::string> out;
+    for (const auto& [name, kept] : record_.kept) out.insert(name);
+    for (const auto& [name, ago] : seen.force_removed)
+        if (ago < kept_for_s) out.insert(name);
+    return out;
 }
 
 std::vector<std::string> RemovedMachines::troubles(const Seen& seen, const std::string& datacentre) const {

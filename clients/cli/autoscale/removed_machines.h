@@ -53,7 +53,7 @@ public:
     /// Returns the names of machines that may still exist, and so must not be given to new machines.
     std::set<std::string> reserved_names() const;
     /// Returns the names of the machines that were left to the operator during the last 24 hours.
-    std::set<std::string> kept_names() const;
+    std::set<std::string> kept_names(const Seen& seen) const;
     /// Describes the data centre's machines that cannot be released, in the manner of OrderedMachines::troubles().
     std::vector<std::string> troubles(const Seen& seen, const std::string& datacentre) const;
 
@@ -70,13 +70,10 @@ private:
         bool has_failed() const { return state == State::failed; }
     };
 
-    void notice_forced_removals(const Seen& seen, std::int64_t now);
-
     Record record_;
     /// Every name that has been in `record_.kept`. The record expires so that it stays small, but for as long as this
     /// autoscaler runs, it neither releases these machines nor reuses their names, unless the operator rebuilds them.
     std::set<std::string> force_removed_;
-    std::set<std::string> down_members_;       ///< The members with generated names that were down when last seen.
     std::map<std::string, Release> releases_;  ///< The releases that were recently started, by node name.
 };
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -18,8 +19,6 @@ using Place = std::pair<std::string, std::string>;  ///< A data centre and a rac
 struct Claims {
     std::set<std::string> requested;  ///< These machines have been requested, and must not be released.
     std::set<std::string> reserved;   ///< These machines are being released, and must not be requested.
-    /// These machines are left to the operator. Other autoscalers receive them as reserved.
-    std::set<std::string> kept = {};
 
     bool operator==(const Claims&) const = default;
     bool includes(const Claims& other) const {
@@ -38,6 +37,9 @@ struct Seen {
     bool is_paused = false;      ///< An operator has paused the rebalancing.
     std::string responder = {};  ///< The name of the responding node.
     Claims others = {};          ///< The claims of all other autoscalers.
+    /// The seconds since the nodes of these machines were force-removed. Only the operator may release such a machine,
+    /// because its disk may hold the last copy of some writes.
+    std::map<std::string, std::int64_t> force_removed = {};
 };
 
 /// Whether a program other than the one that has asked for this status is connected to the node's admin port. A backup

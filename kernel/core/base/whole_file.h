@@ -1,4 +1,4 @@
-// Reads and writes small files in one piece. Both functions block.
+// Reads and writes small files in one piece. These functions block.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +25,14 @@ inline Result<void> write_whole_file(Disk& disk, const std::string& name, View b
     if (!file) return file.error();
     if (auto done = (*file)->append(bytes); !done) return done;
     return (*file)->sync();
+}
+
+/// Replaces a file durably through the temporary file `name`.new, so that a crash leaves the old or the new content.
+inline Result<void> replace_whole_file(Disk& disk, const std::string& name, View bytes) {
+    const std::string temporary = name + ".new";
+    if (auto written = write_whole_file(disk, temporary, bytes); !written) return written;
+    if (auto renamed = disk.rename(temporary, name); !renamed) return renamed;
+    return disk.sync_directory("");
 }
 
 }  // namespace ashlar::base

@@ -44,10 +44,7 @@ Result<void> write_watermark(Disk& disk, const Watermark& watermark) {
     out.varint(start.next_lease);
     for (const NodeId member : start.unheard) out.u64(member.value);
     out.u64(kit::checksum(bytes));
-    const std::string temporary = watermark_name + ".new";
-    if (auto written = base::write_whole_file(disk, temporary, bytes); !written) return written;
-    if (auto renamed = disk.rename(temporary, watermark_name); !renamed) return renamed;
-    return disk.sync_directory("");
+    return base::replace_whole_file(disk, watermark_name, bytes);
 }
 
 /// Returns no watermark if the file is missing, damaged or of a later format.

@@ -12,9 +12,10 @@ namespace ashlar::host {
 
 /// Whether a node creates a file or directory of this name directly in its data directory.
 inline bool is_node_file(std::string_view name) {
-    constexpr std::array<std::string_view, 13> names{
-        "engine", "feed",      "ledger",    "ledger.new",    "ledger.spare",      "lock", "placement", "placement.new",
-        "trees",  "trees.new", "watermark", "watermark.new", "watermark.outdated"};
+    constexpr std::array<std::string_view, 15> names{
+        "engine",     "feed",         "force_removed", "force_removed.new", "ledger",
+        "ledger.new", "ledger.spare", "lock",          "placement",         "placement.new",
+        "trees",      "trees.new",    "watermark",     "watermark.new",     "watermark.outdated"};
     return std::ranges::find(names, name) != names.end();
 }
 

@@ -6,7 +6,6 @@
 #include "host/plugins/plugin_module.h"
 #include "kit/bytes.h"
 #include "kit/checksum.h"
-#include "kit/text.h"
 
 namespace ashlar::host {
 namespace {
@@ -70,10 +69,7 @@ Result<void> record_placement(Disk& files, NodeId node, const Setup& setup) {
     if (const auto stored = base::read_whole_file(files, placement_name, placement_bytes_max);
         stored && *stored == bytes)
         return {};
-    const std::string temporary = kit::text(placement_name, ".new");
-    if (auto written = base::write_whole_file(files, temporary, bytes); !written) return written;
-    if (auto renamed = files.rename(temporary, placement_name); !renamed) return renamed;
-    return files.sync_directory("");
+    return base::replace_whole_file(files, placement_name, bytes);
 }
 
 }  // namespace ashlar::host

@@ -1,6 +1,7 @@
 // Tests ring changes that operators request: plans and their rejection, removed nodes, and changes of replication.
 #include <gtest/gtest.h>
 
+#include "base/whole_file.h"
 #include "kit/joined.h"
 #include "test_cluster.h"
 
@@ -11,7 +12,7 @@ using Action = server::RingRequest::Action;
 
 class RingChangesTest : public testing::Test {
 protected:
-    RingChangesTest() {
+    explicit RingChangesTest(const ClusterOptions& cast = options()) : cluster_(cast) {
         for (int i = 0; i < 60; ++i) EXPECT_TRUE(cluster_.put(1, key_of(i), "value").ok());
     }
     static std::string key_of(int i) { return "key " + std::to_string(i); }
@@ -72,7 +73,32 @@ protected:
         return keys;
     }
 
-    TestCluster cluster_{options()};
+    TestCluster cluster_;
+};
+
+/// A cluster whose nodes have the names that an autoscaler gives.
+class AutoscaledRingTest : public RingChangesTest {
+protected:
+    AutoscaledRingTest() : RingChangesTest({.nodes = 4, .by_claims = true, .name_prefix = "node-"}) {}
+
+    server::RingReport claim(const char* autoscaler, std::vector<server::MachineClaim> claims, std::uint32_t node = 1) {
+        server::RingRequest request;
+        request.action = Action::claims;
+        request.autoscaler = autoscaler;
+        request.claims = std::move(claims);
+        return ask(request, node).ring.value();
+    }
+    void restart(std::uint32_t node) {
+        cluster_.at(node).restart();
+        cluster_.run(seconds(3));
+    }
+    void force_remove_node_4() {
+        cluster_.lose({4});
+        server::RingRequest request = plan();
+        request.dead = {"node-4"};
+        begin(request);
+        finish_rebalancing();
+    }
 };
 
 TEST_F(RingChangesTest, APlanChangesTheRackAndDataCentreOfANode) {
@@ -296,6 +322,38 @@ TEST_F(RingChangesTest, AnAutoscalerLearnsTheClaimsOfOthersUntilTheyAreReplacedO
     EXPECT_EQ(known_to("b"), "-n2");
     ASSERT_TRUE(send(Action::claims, "a").ring);
     EXPECT_EQ(known_to("b"), "");
+}
+
+TEST_F(AutoscaledRingTest, ARequestEndsOnceItsNodeIsAMember) {
+    claim("a", {{"node-2", true, seconds(900)}, {"node-3", false, seconds(900)}, {"node-5", true, seconds(900)}});
+    server::RingRequest request = plan();
+    request.leave = {"node-4"};
+    begin(request);
+    std::vector<std::string> names;
+    for (const server::MachineClaim& left : claim("b", {}).claims) names.push_back(left.name);
+    EXPECT_EQ(kit::joined(names), kit::joined(std::vector<std::string>{"node-3", "node-5"}));
+    finish_rebalancing();
+    EXPECT_TRUE(claim("b", {}).force_removed.empty()) << "node-4 has handed over its data";
+}
+
+TEST_F(AutoscaledRingTest, EveryMemberRemembersAForcedRemovalAfterARestart) {
+    force_remove_node_4();
+    cluster_.run(seconds(60));
+    for (std::uint32_t node = 1; node <= 3; ++node) {
+        restart(node);
+        const auto removed = claim("a", {}, node).force_removed;
+        ASSERT_EQ(removed.size(), 1u) << node;
+        EXPECT_GE(removed.at("node-4"), seconds(60));
+    }
+}
+
+TEST_F(AutoscaledRingTest, ADamagedListOfForcedRemovalsDoesNotStopTheNode) {
+    force_remove_node_4();
+    for (const View content : {View(), View("ASHRFRM1 and then something else")}) {
+        ASSERT_TRUE(base::write_whole_file(cluster_.at(1).disk, "force_removed", content));
+        restart(1);
+        EXPECT_TRUE(claim("a", {}).force_removed.empty());
+    }
 }
 
 TEST_F(RingChangesTest, TheStatusEstimatesHowLongARebuildWillTake) {

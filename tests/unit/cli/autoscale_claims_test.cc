@@ -98,27 +98,22 @@ TEST(AutoscaleClaims, ARequestIsAdoptedEvenIfThisAutoscalerWouldRestThatName) {
 }
 
 TEST(AutoscaleClaims, ClaimsAreRepeatedAtEveryPollAndWithdrawnOnce) {
-    ClaimsNotice notice("a", 15);
-    EXPECT_EQ(notice.due({}, 0), nullptr);
+    ClaimsNotice notice("a");
+    EXPECT_EQ(notice.due({}), nullptr);
     const Claims reserving{{}, {"east-4"}}, requesting{{"east-5"}, {}};
-    ASSERT_NE(notice.due(reserving, 0), nullptr);
-    EXPECT_GT(notice.due(reserving, 0)->claims.at(0).lasts_s, 10 * 60) << "a remove command may run for so long";
-    EXPECT_TRUE(notice.due(requesting, 0)->claims.at(0).is_requested);
-    EXPECT_GT(notice.due(requesting, 0)->claims.at(0).lasts_s, 2 * 15);
-    EXPECT_TRUE(notice.due({}, 0)->claims.empty());
-    EXPECT_EQ(notice.due({}, 600), nullptr);
+    ASSERT_NE(notice.due(reserving), nullptr);
+    EXPECT_GT(notice.due(reserving)->claims.at(0).lasts_s, 10 * 60) << "a remove command may run for so long";
+    EXPECT_TRUE(notice.due(requesting)->claims.at(0).is_requested);
+    EXPECT_GE(notice.due(requesting)->claims.at(0).lasts_s, 15 * 60) << "a machine may take so long to start";
+    EXPECT_TRUE(notice.due({})->claims.empty());
+    EXPECT_EQ(notice.due({}), nullptr);
 }
 
-TEST(AutoscaleClaims, TheNameOfAForceRemovedNodeIsReservedEveryMinuteAndNeverAdopted) {
+TEST(AutoscaleClaims, TheNameOfAForceRemovedNodeIsNeverAdopted) {
     East east(3);
     east.set_advice("short", 3, 4);
     Autoscale scale(with_four_at_most);
     scale.gave_up("east-4", 0);
-    ClaimsNotice notice("a", 15);
-    const thrift::MachineClaim claim = notice.due(scale.claims(), 0)->claims.at(0);
-    EXPECT_EQ(std::pair(claim.name, claim.is_requested), std::pair(std::string("east-4"), false));
-    EXPECT_EQ(notice.due(scale.claims(), 45), nullptr);
-    EXPECT_NE(notice.due(scale.claims(), 60), nullptr);
     east.seen.others.requested = {"east-4"};
     EXPECT_EQ(scale.next(east.seen, 60).at(0).nodes.at(0), "east-5");
 }

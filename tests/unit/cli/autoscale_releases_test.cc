@@ -66,19 +66,43 @@ TEST(AutoscaleReleases, ReusesANameOnlyAfterItsRemoveCommandHasSucceeded) {
     }
 }
 
-TEST(AutoscaleReleases, NeitherReusesNorReleasesANodeThatSomebodyElseHasForceRemoved) {
-    for (const bool was_down : {false, true}) {
-        East east(4);
-        Autoscale scale({.most = 5, .adds = true, .returns = true});
-        if (was_down) east.seen.nodes[3].state = "down";
-        (void)scale.next(east.seen, 0);
-        east.seen.nodes.pop_back();
+TEST(AutoscaleReleases, TheNameOfANodeThatSomebodyElseHasForceRemovedRestsForADay) {
+    for (const std::int64_t hours : {23, 25}) {
+        East east(3);
+        east.seen.force_removed["east-4"] = hours * 3600;
         east.set_advice("short", 3, 4);
-        const std::vector<Step> steps = scale.next(east.seen, 60);
+        const std::vector<Step> steps = Autoscale({.most = 5, .adds = true, .returns = true}).next(east.seen, 60);
         ASSERT_EQ(steps.size(), 1u) << sentences(steps);
-        EXPECT_EQ(steps[0].nodes.at(0), was_down ? "east-5" : "east-4");
-        EXPECT_EQ(scale.memory().removed.kept.contains("east-4"), was_down) << "for the next autoscaler";
+        EXPECT_EQ(steps[0].nodes.at(0), hours < 24 ? "east-5" : "east-4");
     }
+}
+
+TEST(AutoscaleReleases, AMachineThatNeverJoinsIsKeptIfItMayBeThatOfAForceRemovedNode) {
+    East east(3);
+    east.seen.force_removed["east-4"] = 90 * 24 * 3600;
+    east.set_advice("short", 3, 4);
+    Autoscale scale({.most = 9, .adds = true, .returns = true});
+    std::set<std::string> released;
+    for (std::int64_t now = 0; now < 3 * 3600; now += 15) {
+        for (const Step& step : scale.next(east.seen, now)) {
+            if (step.kind == Kind::add) (void)scale.added(step.nodes.at(0), true, "", now);
+            if (step.kind != Kind::remove) continue;
+            released.insert(step.nodes.at(0));
+            scale.returned(step.nodes.at(0), true, now);
+        }
+    }
+    EXPECT_TRUE(released.contains("east-5"));
+    EXPECT_FALSE(released.contains("east-4"));
+    EXPECT_NE(scale.troubles(east.seen, 3 * 3600).at("east").find("has not released east-4"), std::string::npos);
+}
+
+TEST(AutoscaleReleases, AForceRemovedNodeThatRunsAgainIsNotReleased) {
+    East east(4);
+    east.seen.nodes[3].member = false;
+    east.seen.nodes[3].epoch = east.seen.epoch = 2;
+    east.seen.force_removed["east-4"] = 90 * 24 * 3600;
+    east.set_advice("steady", 3, 3);
+    EXPECT_EQ(sentences(Autoscale({.most = 5, .adds = true, .returns = true}).next(east.seen, 0)), "");
 }
 
 TEST(AutoscaleReleases, AForceRemovedNodeThatHasBeenRebuiltIsTreatedLikeAnyOther) {
@@ -92,9 +116,10 @@ TEST(AutoscaleReleases, AForceRemovedNodeThatHasBeenRebuiltIsTreatedLikeAnyOther
         east.seen.nodes[3].member = false;
         east.seen.nodes[3].epoch = 1;
         east.seen.epoch = 2;
+        if (dies_again) east.seen.force_removed["east-4"] = 5;
         east.set_advice("steady", 3, 3);
         EXPECT_EQ(sentences(scale.next(east.seen, 3630)), dies_again ? "" : "east-4 has left the cluster\n");
-        EXPECT_EQ(scale.memory().removed.kept.contains("east-4"), dies_again);
+        EXPECT_FALSE(scale.memory().removed.kept.contains("east-4"));
     }
 }
 

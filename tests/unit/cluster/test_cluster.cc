@@ -33,7 +33,8 @@ ledger::Agreed agreed_on(const ClusterOptions& cast) {
 TestCluster::TestCluster(const ClusterOptions& cast) : cast_(cast) {
     ledger::Agreed agreed = agreed_on(cast);
     for (const Member& member : agreed.ring.members) {
-        Casting casting{member.node, agreed, cast.resolver, {}, cast.by_claims};
+        Casting casting{member.node, agreed, cast.resolver, cast.name_prefix + std::to_string(member.node.value),
+                        cast.by_claims};
         if (cast.older.contains(static_cast<std::uint32_t>(member.node.value))) casting.protocol = wire::protocol_min;
         stages_.push_back(std::make_unique<TestNode>(cast.limits, casting));
     }
@@ -43,7 +44,7 @@ TestCluster::TestCluster(const ClusterOptions& cast) : cast_(cast) {
 std::uint32_t TestCluster::come_home_empty(std::uint32_t node) {
     lose({node});
     const auto number = static_cast<std::uint32_t>(stages_.size() + 1);
-    Casting casting{NodeId{number}, {}, cast_.resolver, "node " + std::to_string(node)};
+    Casting casting{NodeId{number}, {}, cast_.resolver, cast_.name_prefix + std::to_string(node)};
     stages_.push_back(std::make_unique<TestNode>(cast_.limits, casting));
     at(number).now = at(1).now;
     at(number).detector.told[NodeId{node}] = PeerState::down;

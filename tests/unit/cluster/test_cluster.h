@@ -30,6 +30,7 @@ struct ClusterOptions {
     bool by_claims = false;              ///< Places replicas by token, instead of always on the first nodes.
     std::set<std::uint32_t> older = {};  ///< These nodes speak only the oldest protocol.
     std::string group_by = {};           ///< The key group separator of the table `default`.
+    std::string name_prefix = "node ";   ///< Each node's name is this text and its number.
 };
 
 class TestCluster {

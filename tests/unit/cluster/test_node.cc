@@ -118,7 +118,7 @@ void TestNode::restart() {
     parts.data_written = data_written;
     node = std::make_unique<node::Node>(parts);
     features::attach_all(*node, &feed_files);
-    modules.emplace(*node);
+    modules.emplace(*node, &disk);
 }
 
 void TestNode::step(const port::Event& event) {
