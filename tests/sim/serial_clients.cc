@@ -94,13 +94,25 @@ void SerialClients::act(std::size_t home) {
     // Delay the first attempt and ignore its response. The history records the outcome of the retries.
     const Duration late = up_to(random_.one_in(2) ? seconds(1) : seconds(40));
     last_late_try_ = std::max(last_late_try_, town_.agenda.now() + late);
-    town_.agenda.in(late, [this, order = effort->order] {
+    town_.agenda.in(late, [this, late, order = effort->order] {
+        if (seems_made_after_purge(order.request, late)) return;
         town_.trace.note(town_.agenda.now(), "seats: ", order.item.key, " gets the late first try of ",
                          order.item.value);
         town_.machines[random_.below(town_.machines.size())]->send(order, [](const OwnedAnswer&) {});
     });
     effort->is_in_doubt = true;
     try_again(effort);
+}
+
+/// Whether a node could take this request ID, which was made `age` ago, for one that is newer than the last purge. That
+/// needs a purge under clocks that were hours fast, and a clock that disagrees with the one that made the ID. The
+/// protocol does not promise to recognise such a request (decision 91).
+bool SerialClients::seems_made_after_purge(const RequestId& id, Duration age) const {
+    const WallTime made = kit::time_of(id);
+    return std::ranges::any_of(town_.machines, [&](const Machine* machine) {
+        return machine->up() && machine->agreed().purged_before > made + machine->swarm().limits.clock_skew &&
+               std::abs((made + age).us - machine->wall().us) > seconds(1).us;
+    });
 }
 
 void SerialClients::draw_write(Effort& effort) {

@@ -65,6 +65,7 @@ private:
     void watch(Key& key, std::uint32_t reads);
     void rest(std::size_t home);
     void act(std::size_t home);
+    bool seems_made_after_purge(const RequestId& id, Duration age) const;
     void draw_write(Effort& effort);
     void attempt(const Shared& effort);
     void handle_answer(const Shared& effort, const OwnedAnswer& answer);
