@@ -9,6 +9,9 @@ namespace {
 
 /// A replica whose vote has been due for this long is probed.
 constexpr Duration probe_after = milliseconds(100);
+/// A new leader is left alone for as long as this many votes take. It needs two in succession, from slower replicas
+/// too.
+constexpr std::int64_t votes_per_turn = 4;
 
 }  // namespace
 
@@ -37,7 +40,8 @@ std::optional<Error> SerialLeader::reason_to_hand_over(const port::Turn& turn, c
 /// would interrupt the other between its read and its write, and neither would finish.
 Instant SerialLeader::yield_until(const Round& round) {
     const auto taken_over_at = parts_.promises.taken_over_at(round.table, round.token);
-    return taken_over_at ? *taken_over_at + std::min(vote_time_ + vote_time_, SilentNodes::after) : Instant{0};
+    if (!taken_over_at) return Instant{0};
+    return *taken_over_at + std::min(Duration{votes_per_turn * vote_time_.usual().us}, SilentNodes::after);
 }
 
 /// A replica that sends but does not receive never stays silent for long, so only probes reveal it.

@@ -42,6 +42,7 @@ SerialLeader::SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t
 
 void SerialLeader::Round::clear() {
     constexpr std::size_t bytes_kept = 4096, requests_kept = 16;
+    step = Step::looking_up;
     if (latest.capacity() > bytes_kept) Bytes().swap(latest);
     for (std::vector<Asked>* list : {&waiting, &served})
         if (list->capacity() > requests_kept) std::vector<Asked>().swap(*list);
@@ -142,6 +143,7 @@ void SerialLeader::begin_step(const port::Turn& turn, Round& round, Step step) {
 
 void SerialLeader::yield(const port::Turn& turn, Round& round, Instant until) {
     begin_step(turn, round, Step::yielding);
+    round.resumes_at = until;
     looks_.set(round.id.index, std::min({until, turn.now.steady + working_every, round.until}));
 }
 
@@ -174,6 +176,7 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
     }
     if (round.step == Step::looking_up) return;
     if (round.step == Step::yielding) {
+        if (now < round.resumes_at) return yield(turn, round, round.resumes_at);
         // The requests keep their order, because a client may have sent several for this key.
         std::ranges::move(round.waiting, std::back_inserter(round.served));
         round.waiting = std::exchange(round.served, {});

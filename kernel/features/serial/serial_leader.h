@@ -24,6 +24,7 @@
 #include "features/serial/replica_probes.h"
 #include "features/serial/serial_parts.h"
 #include "features/serial/steady_expiry.h"
+#include "features/serial/vote_time.h"
 #include "features/serial/votes.h"
 #include "kit/invariant.h"
 #include "request/replica/local_replica.h"
@@ -78,6 +79,7 @@ private:
         Step step = Step::looking_up;
         std::uint32_t number = 0;  ///< Identifies the step, so that responses to earlier steps are ignored.
         Instant step_began, until;
+        Instant resumes_at;  ///< The end of Step::yielding.
         SerialVotes votes;
         /// What the read step has asked of the replicas, until that request has been repeated.
         std::optional<SerialRead::Wants> read_to_repeat;
@@ -172,7 +174,7 @@ private:
     std::vector<std::uint64_t> found_stored_;
     SteadyExpiry steady_expiry_;
     ReplicaProbes probes_;
-    Duration vote_time_{0};  ///< The longest time that a recent vote has taken. It decays with each faster vote.
+    VoteTime vote_time_;
     /// The last term in which a request has shown this node to be behind, and when that first happened.
     Epoch outdated_term_;
     Instant outdated_since_{0};

@@ -48,13 +48,16 @@ std::uint64_t SerialLeader::mark_of(const Round& round) {
 }
 
 void SerialLeader::begin_round(const port::Turn& turn, Round& round) {
+    // A round yields only once. Two other leaders that take turns could otherwise put it off for ever.
+    const bool has_yielded = round.step == Step::yielding;
     round.votes.voters.clear();
     begin_step(turn, round, Step::looking_up);
     const tables::ServedTable* table = parts_.catalogue.find(round.table);
     if (table == nullptr) return give_up(turn, round, fail(Code::not_found, "the table has been dropped"));
     if (!parts_.catalogue.is_read_here(*table, round.token))
         return give_up(turn, round, fail(Code::conflict, "the key has moved to other replicas"));
-    if (const Instant until = yield_until(round); turn.now.steady < until) return yield(turn, round, until);
+    if (const Instant until = yield_until(round); !has_yielded && turn.now.steady < until)
+        return yield(turn, round, until);
     round.ballot = parts_.promises.ballot_to_lead(round.table, round.token);
     if (const auto refusal = parts_.promises.promise(turn, round.table, round.token, round.ballot))
         return give_up(turn, round, refusal->error);
@@ -176,7 +179,7 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const SerialVote& v
     // A replica has promised a higher ballot. This round may still succeed, but the next needs a higher ballot.
     if (vote.promised != 0)
         parts_.promises.outbid(turn.now.steady, round->table, round->token, round->ballot, vote.promised);
-    vote_time_ = std::max(turn.now.steady - voter->asked, Duration{vote_time_.us - vote_time_.us / 8});
+    vote_time_.note(voter->asked, turn.now.steady);
     if (vote.fault.none())
         parts_.silent.voted(from);
     else if (const auto code = static_cast<Code>(vote.fault.code); code == Code::conflict || code == Code::overloaded)

@@ -33,6 +33,12 @@ Instant give_up_time(const Operation& op, Instant heard) {
     return std::min({heard + SilentNodes::after + spent, asked + busy_leader_wait + spent, halfway});
 }
 
+/// Records that a replica could not be asked. If an earlier one was only slow, that error stays, so that the request
+/// starts over instead of failing.
+void note_unreachable(Operation& op, const Error& error) {
+    if (op.trouble.detail.empty() || op.trouble.code != Code::timed_out) note_error(op.trouble, error);
+}
+
 SerialRequest::Kind serial_kind(port::Call call) {
     using Kind = SerialRequest::Kind;
     if (call == port::Call::settle) return Kind::settle;
@@ -144,7 +150,7 @@ void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::Se
         if (leader == parts_.catalogue.self()) return leader_.hear(turn, leader, *request);
         if (ops_.send(turn, leader, *request)) break;
         op.asks.back().state = ReplicaRequest::State::no;
-        note_error(op.trouble, request::not_asked());
+        note_unreachable(op, request::not_asked());
     }
     op.epoch_wait.until = turn.now.steady + SilentNodes::after;
 }
@@ -162,7 +168,7 @@ void SerialRouter::pause(const port::Turn& turn, Operation& op) {
 void SerialRouter::lost(const port::Turn& turn, Operation& op) {
     op.asks.back().state = ReplicaRequest::State::no;
     op.serial.repeated = op.writes();
-    note_error(op.trouble, fail(Code::unavailable, "the connection to the leader of the key was lost"));
+    note_unreachable(op, fail(Code::unavailable, "the connection to the leader of the key was lost"));
     op.epoch_wait.until = turn.now.steady;
     ops_.park(op.id);
 }
