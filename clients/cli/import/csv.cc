@@ -190,14 +190,14 @@ Found CsvRows::next() {
     auto piece = splitter_->next();
     for (; piece && is_header(piece->fields); piece = splitter_->next()) repeated_headers_.add(piece->line);
     const bool is_strict = columns_.doubtful == CsvColumns::Doubtful::refused;
-    if (piece && piece->omits_empty_fields && !is_strict) piece->fields.resize(names_.size());
+    if (piece && piece->omits_empty_fields) piece->fields.resize(names_.size());
     Found out;
     if (piece && lines_.trouble().empty())
         out = piece->refusal ? refuse(piece->refusal->reason, piece->refusal->detail) : record_of(piece->fields);
     if (out.kind == Found::Kind::record && piece->may_be_cut && is_strict)
         out = refuse("row that may have been split by a line break",
-                     "put a field that has a line break in quotes, and give this line and those next to it as many "
-                     "fields as the others");
+                     "--strict needs this line and those next to it to have exactly as many delimiters as the header, "
+                     "so put a field that has a line break in quotes");
     if (out.kind == Found::Kind::record) {
         const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
         if (std::ranges::any_of(piece->fields, has_backslash)) with_backslashes_.add(piece->line);

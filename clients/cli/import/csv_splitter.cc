@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bitset>
 #include <cctype>
-#include <map>
 
 #include "import/csv_layout.h"
 
@@ -110,6 +109,11 @@ bool CsvSplitter::is_blank(const Span& span) const {
            (columns_ > 1 && fields.size() == 1 && fields[0].find_first_not_of(" \t") == std::string::npos);
 }
 
+/// Whether a line has this many fields and no quotes. This test saves parsing most rows twice.
+bool CsvSplitter::is_plain_row(std::string_view line, std::size_t fields) const {
+    return static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1 == fields && !line.contains('"');
+}
+
 /// A row of one field does not count, because it is more likely a remark below the table.
 bool CsvSplitter::is_short(const CsvRow& row) const {
     return row.is_complete() && row.fields().size() > 1 && row.fields().size() < columns_;
@@ -192,10 +196,8 @@ std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row,
 bool CsvSplitter::may_continue(const CsvRow& row) {
     if (row.ends_in_quotes() || columns_ < 2 || row.fields().size() > columns_) return false;
     for (std::size_t at = 0; at < broken_row_bytes_max;) {
-        // This test saves parsing most rows twice.
         const std::string_view line = lines_.peek_line(at);
-        const auto fields = static_cast<std::size_t>(std::ranges::count(line, delimiter_)) + 1;
-        if (line.empty() || (fields == columns_ && !line.contains('"'))) break;
+        if (line.empty() || is_plain_row(line, columns_)) break;
         const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
         if (!next.row.is_complete() || !is_blank(next))
             return !fits(next.row) && (next.row.fields().size() == 1 || !begin_alike(row, next.row));
@@ -204,32 +206,39 @@ bool CsvSplitter::may_continue(const CsvRow& row) {
     return false;
 }
 
-/// Call this after taking `row`. The first rows below a header show how many fields are usual up to the next header,
-/// because files that were concatenated may differ in their surplus delimiters.
-bool CsvSplitter::is_irregular(const CsvRow& row) {
-    if (!is_header_ || columns_ == 0) return false;
-    if (is_header_(row.fields())) usual_width_ = 0;
-    if (is_header_(row.fields()) || !fits(row)) return false;
-    if (usual_width_ == 0) {
-        std::map<std::size_t, std::size_t> rows_by_width{{row.fields().size(), 1}};
-        for (std::size_t at = 0, rows = 0; rows < lone_row_distance && at < lines_.peek_bytes_max(); ++rows) {
-            const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
-            if (next.bytes == 0 || is_header_(next.row.fields())) break;
-            if (fits(next.row) && !is_blank(next)) ++rows_by_width[next.row.fields().size()];
-            at += next.row.is_complete() ? next.bytes : next.first_line_bytes;
-        }
-        usual_width_ = std::ranges::max_element(rows_by_width, {}, [](const auto& one) { return one.second; })->first;
+/// Whether the next row with any content has more or fewer fields than the header.
+bool CsvSplitter::precedes_irregular_row() {
+    for (std::size_t at = 0; at < broken_row_bytes_max;) {
+        if (is_plain_row(lines_.peek_line(at), header_width_)) break;
+        const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
+        if (next.bytes == 0) break;
+        if (!next.row.is_complete()) return true;
+        if (!is_blank(next)) return next.row.fields().size() != header_width_ && !is_header_(next.row.fields());
+        at += next.bytes;
     }
-    return row.fields().size() != usual_width_;
+    return false;
+}
+
+/// Call this after taking `row`. Returns whether a line break in an unquoted field could have produced it.
+bool CsvSplitter::is_near_irregular_row(const CsvRow& row) {
+    const bool may_be_rest = std::exchange(follows_fragment_, false) && !row.begins_in_quotes();
+    // Files that were concatenated may differ in their surplus delimiters.
+    if (columns_ == 0 || is_header_(row.fields())) {
+        header_width_ = row.fields().size();
+        return false;
+    }
+    const bool is_irregular = row.fields().size() != header_width_;
+    follows_fragment_ = is_irregular && !row.ends_in_quotes();
+    return is_irregular || may_be_rest || (!row.ends_in_quotes() && precedes_irregular_row());
 }
 
 /// Call this after taking `row`. It refuses the row if it is probably incomplete, and marks it if it may be.
 void CsvSplitter::judge_completeness(const CsvRow& row, Piece& out) {
     // A line break in an unquoted first field leaves a line of one field, and a rest that has all columns.
-    const bool may_be_rest = follows_lone_field_ && fits(row) && !row.begins_in_quotes() &&
-                             (is_header_ || !are_alike(whole_beginning_, row.fields().front()));
+    const bool may_be_rest =
+        follows_fragment_ && fits(row) && !row.begins_in_quotes() && !are_alike(whole_beginning_, row.fields().front());
     const std::size_t padded_rest = rest_of_padded_row(row);
-    out.may_be_cut = is_irregular(row) || may_be_rest || padded_rest > 0 || lines_.offset() <= listed_end_;
+    out.may_be_cut = may_be_rest || padded_rest > 0 || lines_.offset() <= listed_end_;
     if (columns_ == 0) first_name_ = row.fields().front();
     if (row.fields().front() == first_name_) {
         whole_width_ = 0;  // A header may have surplus delimiters that its rows lack.
@@ -238,13 +247,13 @@ void CsvSplitter::judge_completeness(const CsvRow& row, Piece& out) {
         whole_beginning_ = row.fields().front();
     }
     if (accepts_short_rows_) {
-        follows_lone_field_ = false;
+        follows_fragment_ = false;
         listed_end_ = std::max(listed_end_, lines_.offset() + padded_rest);
         out.omits_empty_fields = row.fields().size() < columns_;
         met_short_row_ = met_short_row_ || out.omits_empty_fields;
         return;
     }
-    follows_lone_field_ = columns_ > 1 && row.fields().size() == 1 && !row.ends_in_quotes();
+    follows_fragment_ = columns_ > 1 && row.fields().size() == 1 && !row.ends_in_quotes();
     out.may_be_cut = out.may_be_cut || may_continue(row);
     const auto rest = padded_rest > 0 ? padded_rest : is_short(row) ? rest_if_damaged(row, 0) : std::nullopt;
     if (rest) {
@@ -317,7 +326,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     Piece out{lines_.number()};
     Line line;
     if (lines_.offset() < doubtful_end_) {
-        follows_lone_field_ = false;
+        follows_fragment_ = false;
         if (!lines_.next(line) || line.content().empty()) return std::nullopt;
         out.refusal = {"line that may be part of an earlier damaged row", ""};
         return out;
@@ -331,7 +340,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
     const bool is_whole = span.row.is_complete() && span.bytes <= lines_.peek_bytes_max() && !hides_quote;
     if (!is_whole || may_have_swallowed_rows(span)) {
         lines_.next(line);
-        follows_lone_field_ = hides_quote;
+        follows_fragment_ = hides_quote;
         doubtful_end_ = lines_.offset() + (is_whole ? span.bytes - span.first_line_bytes : rest_of_broken_row());
         const char* detail = span.row.broken() ? "text after a closing quote" : "unterminated quoted field";
         out.refusal = line.too_long ? too_long() : Refusal{"row with broken quotes", detail};
@@ -343,7 +352,10 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
         out.refusal = {"it contains a carriage return, so the file seems to have mixed line ends", ""};
     if (out.refusal) return out;
     if (is_blank(span)) return std::nullopt;
-    judge_completeness(span.row, out);
+    if (is_header_)
+        out.may_be_cut = is_near_irregular_row(span.row);
+    else
+        judge_completeness(span.row, out);
     if (!out.refusal) out.fields = std::move(span.row).fields();
     return out;
 }

@@ -38,8 +38,8 @@ public:
     std::optional<std::string> expect_columns(std::size_t count, std::size_t sample_bytes);
     /// From now on, takes every short row to omit empty last fields, whatever the rows around it suggest.
     void accept_short_rows() { accepts_short_rows_ = true; }
-    /// From now on, marks every row that a line break could have produced, however ordinary its contents look. Such a
-    /// row has more or fewer fields than most, or lies next to a line of one field.
+    /// From now on, marks every row that has more or fewer fields than the header, and the rows next to it unless a
+    /// quote lies between them. The contents of the fields no longer matter. Call this before the header is read.
     void doubt_irregular_rows(HeaderTest is_header) { is_header_ = std::move(is_header); }
     /// Returns the next row that has any content, or nothing at the end of the input.
     std::optional<Piece> next();
@@ -71,13 +71,15 @@ private:
     CsvRow parse_line(std::string_view line) const;
     bool is_too_wide(const CsvRow& row) const;
     bool is_blank(const Span& span) const;
+    bool is_plain_row(std::string_view line, std::size_t fields) const;
     bool is_short(const CsvRow& row) const;
     std::size_t rest_of_split_row(const CsvRow& beginning, std::size_t at);
     std::optional<Joined> join_padded(const CsvRow& beginning, std::size_t at);
     std::size_t rest_of_padded_row(const CsvRow& beginning);
     std::optional<std::size_t> rest_if_damaged(const CsvRow& short_row, std::size_t at);
     bool may_continue(const CsvRow& row);
-    bool is_irregular(const CsvRow& row);
+    bool precedes_irregular_row();
+    bool is_near_irregular_row(const CsvRow& row);
     void judge_completeness(const CsvRow& row, Piece& out);
     bool fits(const CsvRow& row) const;
     bool may_have_swallowed_rows(const Span& span);
@@ -94,14 +96,14 @@ private:
     std::size_t escaped_rows_ = 0;  ///< Counts the rows that only escapes make valid.
     bool escapes_only_in_quotes_ = false;
     bool accepts_short_rows_ = false;
-    HeaderTest is_header_;         ///< This is set only if irregular rows are doubted.
-    std::size_t usual_width_ = 0;  ///< The most common number of fields, or 0 if it is not known yet.
+    HeaderTest is_header_;          ///< This is set only if irregular rows are doubted.
+    std::size_t header_width_ = 0;  ///< The number of fields in the latest header, including surplus ones.
     bool met_short_row_ = false;
-    bool follows_lone_field_ = false;  ///< The previous line had a single, unquoted field.
-    std::string first_name_;           ///< The first field of the header, which recurs if files are concatenated.
-    std::string whole_beginning_;      ///< The first field of a recent whole row.
-    std::size_t whole_width_ = 0;      ///< The number of fields in the last whole row, including surplus ones.
-    std::size_t whole_rows_ = 0;       ///< Counts the rows since the last short one.
+    bool follows_fragment_ = false;  ///< The previous line may be the beginning of a split row.
+    std::string first_name_;         ///< The first field of the header, which recurs if files are concatenated.
+    std::string whole_beginning_;    ///< The first field of a recent whole row.
+    std::size_t whole_width_ = 0;    ///< The number of fields in the last whole row, including surplus ones.
+    std::size_t whole_rows_ = 0;     ///< Counts the rows since the last short one.
 };
 
 }  // namespace ashlar::cli::import

@@ -223,7 +223,8 @@ TEST(Csv, AStrictImportRefusesTheRowAboveALineThatMayBeItsRest) {
     const CsvColumns strict{.key = "id", .value = "note", .doubtful = CsvColumns::Doubtful::refused};
     const std::string cut = "!row that may have been split by a line break";
     EXPECT_EQ(read_csv("id,note\n1,He said:\n\"never\" and left\n2,x\n", strict).front(), cut);
-    EXPECT_EQ(read_csv("id,note\n1,x\n2,a,b\n", strict).front(), "1=x");
+    EXPECT_EQ(read_csv("id,note\n1,x\n2,a,b\n", strict).front(), cut);
+    EXPECT_EQ(read_csv("id,note\n1,\"x\"\n2,a,b\n", strict).front(), "1=x");
     for (const std::string line : {"sep=;", "SEP=;", "\"sep=;\""})
         EXPECT_EQ(read_csv(line + "\nid;n;note\n1;7;x\n" + line + "\nid;n;note\n2;7;y\n", strict),
                   (Texts{"1=x", "2=y"}));
@@ -248,7 +249,20 @@ TEST(Csv, FilesWithAndWithoutDelimitersAtTheirLineEndsCanBeConcatenated) {
     EXPECT_EQ(read_csv(padded + plain, strict), (Texts{"Ann=1", "Bob=", "Cy=2", "Di=", "Ed=", "Fay=3"}));
     EXPECT_EQ(read_csv(plain + padded, strict), (Texts{"Cy=2", "Di=", "Ed=", "Fay=3", "Ann=1", "Bob="}));
     EXPECT_EQ(read_csv("key,value\nDi,2\nEd,\n" + padded, strict), (Texts{"Di=2", "Ed=", "Ann=1", "Bob="}));
-    EXPECT_EQ(read_csv("key,value,\nAnn,1\nBob,\nCy,3\nDi,\n", strict), (Texts{"Ann=1", "Bob=", "Cy=3", "Di="}));
+    EXPECT_EQ(read_csv("key,value,\nAnn,1\nBob,\nCy,3\nDi,\n", {.key = "key", .value = "value"}),
+              (Texts{"Ann=1", "Bob=", "Cy=3", "Di="}));
+}
+
+TEST(Csv, AStrictImportStoresNoRowNextToOneThatDiffersFromTheHeader) {
+    const auto stored = [](const std::string& text) {
+        Texts found = read_csv(text, {.key = "id", .value = "a", .doubtful = CsvColumns::Doubtful::refused});
+        std::erase_if(found, [](const std::string& one) { return one.contains(' '); });  // These are refusals.
+        return found;
+    };
+    EXPECT_EQ(stored("id,a,\n1,x,\n2,x,\n3,he\nllo,\n"), (Texts{"1=x"}));
+    EXPECT_EQ(stored("id,a,b\n1,x,y\n2,x,y\n3,he\nllo,y,\n4,x,y\n"), (Texts{"1=x", "4=x"}));
+    EXPECT_EQ(stored("id,a,b\n1,x,y\n2,x,No\n5, Leeds\n3,x,y\n4,x,y\n"), (Texts{"1=x", "4=x"}));
+    EXPECT_EQ(stored("id,a\n1,x,\n2,x,\n"), Texts{});
 }
 
 TEST(Csv, TheRestOfAFirstFieldIsNoticedAlthoughItsBeginningHasAQuote) {

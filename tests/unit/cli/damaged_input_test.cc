@@ -287,14 +287,14 @@ TEST(DamagedInput, ACsvRowWithALineBreakInItsLastFieldIsListedOrWithStrictRefuse
                                "a\n \nb",    "green\ntea, hot",  "a\nb, c, d, e",    "a\n\"b, c, d\""};
         DamagedFile file{"id,n,text\n", {}};
         std::set<std::uint64_t> cut_lines, listed;
+        bool follows_damage = false;
         for (std::uint64_t rows = 1 + chance() % 200; rows > 0; --rows) {
             const bool is_damaged = chance() % 10 == 0;
             if (is_damaged) cut_lines.insert(file.line());
             const std::string key = std::to_string(rows), text = is_damaged ? one_of(chance, texts) : "tea";
-            // A row below a line of one field could be the rest of a row whose key has a line break.
-            const std::size_t last_line = file.text.rfind('\n', file.text.size() - 2) + 1;
-            const bool is_doubtful = file.text.find(',', last_line) == std::string::npos;
-            file.add({key, text, is_damaged || is_doubtful}, key + ",7," + text);
+            // The row below a damaged one could be its rest, so the reader may refuse it too.
+            file.add({key, text, is_damaged || follows_damage}, key + ",7," + text);
+            follows_damage = is_damaged;
             file.text += "\n";
         }
         SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
@@ -313,11 +313,13 @@ TEST(DamagedInput, ACsvRowWithALineBreakInItsLastFieldIsListedOrWithStrictRefuse
     }
 }
 
-/// Returns a file in which line breaks have split the words of random fields. Its lines end with `ending`.
-DamagedFile file_with_split_fields(std::mt19937& chance, const std::string& ending) {
+/// Returns a file in which line breaks have split the words of random fields. Its rows end with `ending`, and so
+/// does its header if `has_regular_header` is set.
+DamagedFile file_with_split_fields(std::mt19937& chance, const std::string& ending, bool has_regular_header) {
     const std::size_t columns = 2 + chance() % 3;
     const bool has_ids = chance() % 2 == 0;
-    DamagedFile file{std::string("id,text,a,b").substr(0, 3 + 2 * columns) + (chance() % 2 == 0 ? ending : "") + "\n",
+    DamagedFile file{std::string("id,text,a,b").substr(0, 3 + 2 * columns) +
+                         (chance() % 2 == 0 || has_regular_header ? ending : "") + "\n",
                      {}};
     const auto word = [](std::size_t n) {
         return std::string{'w', static_cast<char>('a' + n / 26), static_cast<char>('a' + n % 26)};
@@ -339,9 +341,9 @@ DamagedFile file_with_split_fields(std::mt19937& chance, const std::string& endi
 TEST(DamagedInput, NoPartOfACsvRowIsStoredSilentlyWhereverALineBreakHasSplitIt) {
     for (unsigned seed = 0; seed < 4 * damaged_input_seeds && !HasFailure(); ++seed) {
         std::mt19937 chance(seed);
-        const DamagedFile file = file_with_split_fields(chance, one_of(chance, std::array{"", ",", ",,,"}));
-        SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
         const bool is_strict = seed % 2 == 0;
+        const DamagedFile file = file_with_split_fields(chance, one_of(chance, std::array{"", ",", ",,,"}), is_strict);
+        SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
         Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
         CsvRows reader(lines, {.key = "id", .value = "text", .doubtful = doubtful_rows(is_strict)});
         ASSERT_EQ(reader.open(), std::nullopt);
@@ -363,19 +365,18 @@ TEST(DamagedInput, NoPartOfACsvRowIsStoredSilentlyWhereverALineBreakHasSplitIt) 
 TEST(DamagedInput, WithStrictNoPartOfASplitCsvRowIsStoredWhateverItsFieldsLookLike) {
     for (unsigned seed = 0; seed < 4 * damaged_input_seeds && !HasFailure(); ++seed) {
         std::mt19937 chance(seed);
-        const std::size_t columns = 2 + chance() % 3;
+        const std::size_t columns = 2 + chance() % 3, one_in = 1 + chance() % 30;
         const std::string ending(chance() % 8, ',');
-        DamagedFile file{std::string("id,text,a,b").substr(0, 3 + 2 * columns) + (seed % 2 == 0 ? ending : "") + "\n",
-                         {}};
-        const std::size_t rows = 5 + chance() % 200, damaged = chance() % rows;
-        for (std::size_t row = 0; row < rows; ++row) {
+        DamagedFile file{std::string("id,text,a,b").substr(0, 3 + 2 * columns) + ending + "\n", {}};
+        std::vector<bool> is_split(3 + chance() % 200);
+        for (std::size_t row = 1; row + 1 < is_split.size(); ++row) is_split[row] = chance() % one_in == 0;
+        for (std::size_t row = 1; row + 1 < is_split.size(); ++row) {
             std::vector<std::string> fields(columns, std::to_string(row));
-            if (row == damaged)
+            if (is_split[row])
                 fields[chance() % columns] += one_of(chance, std::array{"\n999", "\n\n999", "\n998\n999"});
             std::string text = fields[0];
             for (std::size_t i = 1; i < columns; ++i) text += "," + fields[i];
-            // The neighbours of the damaged row may be refused too.
-            file.add({fields[0], fields[1], row + 1 >= damaged && row <= damaged + 1}, text + ending);
+            file.add({fields[0], fields[1], is_split[row - 1] || is_split[row] || is_split[row + 1]}, text + ending);
             file.text += "\n";
         }
         SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
