@@ -1,6 +1,7 @@
 #include "server/planning/forced_removals.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/whole_file.h"
@@ -18,50 +19,46 @@ constexpr const char* removals_name = "force_removed";
 constexpr std::uint64_t removals_magic = 0x314d524652485341;  // "ASHRFRM1", little-endian
 constexpr std::uint32_t removals_format = 10'000;
 constexpr std::uint64_t removals_bytes_max = 16 << 20;
-constexpr Duration store_again_after = seconds(10);
+constexpr Duration send_removals_every = seconds(10), store_again_after = seconds(10);
 
-Bytes encode_removals(const ForcedRemovals::List& list) {
+Bytes encode_removals(const MachineRecords& all) {
     Bytes bytes;
     kit::Writer out(bytes);
     out.u64(removals_magic);
     out.u32(removals_format);
-    for (const auto& [name, at] : list) {
-        out.blob(name);
-        out.i64(at.us);
+    for (const MachineRecord& record : all.records) {
+        out.blob(record.name);
+        out.varint(record.epoch.value);
+        out.i64(record.at.us);
+        out.u8(record.is_rebuilt ? 1 : 0);
     }
     out.u64(kit::checksum(bytes));
     return bytes;
 }
 
-Result<ForcedRemovals::List> read_removals(Disk& files) {
+Result<MachineRecords> read_removals(Disk& files) {
     const auto bytes = base::read_whole_file(files, removals_name, removals_bytes_max);
     if (!bytes) return bytes.error();
     kit::Reader in(View(*bytes).substr(0, bytes->size() - std::min(bytes->size(), sizeof(std::uint64_t))));
     (void)in.u64();
     (void)in.u32();
-    ForcedRemovals::List list;
-    while (in.ok() && !in.done()) {
-        const std::string name(in.blob());
-        list[name].us = in.i64();
-    }
+    MachineRecords all;
+    while (in.ok() && !in.done())
+        all.records.push_back({std::string(in.blob()), Epoch{in.varint()}, WallTime{in.i64()}, in.u8() == 1});
     // This also checks the magic number, the format and the checksum.
-    if (encode_removals(list) != *bytes) return fail(Code::corrupt, "it is damaged or has a later format");
-    return list;
+    if (encode_removals(all) != *bytes) return fail(Code::corrupt, "it is damaged or has a later format");
+    return all;
 }
 
-std::string machine_or_node_name(const ledger::Agreed& agreed, const balance::NodeNames& names, NodeId node) {
-    std::string machine = ledger::machine_name(agreed, node);
-    return machine.empty() ? names.name_of(node) : machine;
+bool is_force_removed(const ledger::Agreed& agreed, NodeId node) {
+    return std::ranges::binary_search(agreed.move.dead, node);
 }
 
 }  // namespace
 
-std::set<std::string> member_machines(const ledger::Agreed& agreed, const balance::NodeNames& names) {
-    std::set<std::string> out;
-    for (const Member& member : agreed.members())
-        if (!std::ranges::binary_search(agreed.move.dead, member.node))
-            out.insert(machine_or_node_name(agreed, names, member.node));
-    return out;
+std::string machine_or_node_name(const ledger::Agreed& agreed, const balance::NodeNames& names, NodeId node) {
+    std::string machine = ledger::machine_name(agreed, node);
+    return machine.empty() ? names.name_of(node) : machine;
 }
 
 ForcedRemovals::ForcedRemovals(const node::Environment& environment, const node::Metadata& metadata,
@@ -69,42 +66,85 @@ ForcedRemovals::ForcedRemovals(const node::Environment& environment, const node:
     : log_(environment.log),
       works_(environment.works),
       changes_(metadata.changes),
+      peers_(peers),
       names_(metadata.changes, peers.members),
       files_(files) {
     if (files == nullptr) return;
-    if (auto stored = read_removals(*files))
-        list_ = std::move(*stored);
+    if (const auto stored = read_removals(*files))
+        for (const MachineRecord& record : stored->records) records_[record.name] = record;
     else if (stored.error().code != Code::not_found)
         log_.write(LogLevel::warn, kit::text("ignoring the file `", removals_name,
-                                             "`, of which other members have a copy: ", stored.error().detail));
+                                             "`, which the other members will restore: ", stored.error().detail));
 }
 
-void ForcedRemovals::decided(const port::Turn& turn, const ledger::Agreed&, const ledger::Agreed& now) {
-    follow(now, turn.now.wall);
+std::map<std::string, Duration> ForcedRemovals::ages(WallTime now) const {
+    std::map<std::string, Duration> out;
+    for (const auto& [name, record] : records_)
+        if (!record.is_rebuilt) out[name].us = record.at < now ? now.us - std::max<std::int64_t>(record.at.us, 0) : 0;
+    return out;
 }
 
-void ForcedRemovals::follow(const ledger::Agreed& agreed, WallTime now) {
-    bool has_changed = false;
-    for (const NodeId node : agreed.move.dead) {
-        const Member* member = agreed.member(node);
-        const std::string name = machine_or_node_name(agreed, names_, node);
-        if (member != nullptr && kit::is_given_name(name, member->datacentre) && list_.try_emplace(name, now).second)
-            has_changed = true;
+void ForcedRemovals::merge(const MachineRecord& record) {
+    const auto [known, is_new] = records_.try_emplace(record.name, record);
+    if (!is_new && std::tie(record.epoch, record.is_rebuilt) <= std::tie(known->second.epoch, known->second.is_rebuilt))
+        return;
+    known->second = record;
+    if (files_ != nullptr) store_at_ = Instant{0};
+}
+
+void ForcedRemovals::decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) {
+    // A node that has only just joined cannot tell what has changed.
+    if (before.member(changes_.state().node) == nullptr || (records_.empty() && now.move.dead.empty())) return;
+    std::vector<std::pair<NodeId, std::string>> newcomers;
+    for (const Member& member : now.members()) {
+        const bool is_removed = is_force_removed(now, member.node);
+        if (is_removed ? is_force_removed(before, member.node) : before.member(member.node) != nullptr) continue;
+        const std::string name = machine_or_node_name(now, names_, member.node);
+        if (!is_removed)
+            newcomers.emplace_back(member.node, name);
+        else if (kit::is_given_name(name, member.datacentre))
+            merge({name, now.epoch(), turn.now.wall});
     }
-    // A node that is still joining does not count, because its join may be cancelled.
-    if (!list_.empty() && !agreed.move.any())
-        for (const std::string& name : member_machines(agreed, names_))
-            if (list_.erase(name) != 0) has_changed = true;
-    if (has_changed && files_ != nullptr) store_at_ = Instant{0};
+    for (const auto& [node, name] : newcomers) {
+        if (records_.contains(name)) merge({name, now.epoch(), turn.now.wall, true});
+        send(turn, node);
+    }
+}
+
+void ForcedRemovals::hear(const port::Turn&, NodeId, const wire::Message& message) {
+    if (const auto* sent = wire::get_if<MachineRecords>(message))
+        for (const MachineRecord& record : sent->records) merge(record);
+}
+
+MachineRecords ForcedRemovals::all() const {
+    MachineRecords out;
+    for (const auto& [name, record] : records_) out.records.push_back(record);
+    return out;
+}
+
+void ForcedRemovals::send(const port::Turn& turn, NodeId to) const {
+    const wire::RosterEntry* entry = peers_.members.entry(to);
+    if (entry != nullptr && entry->protocol_max >= MachineRecords::type.since && to != changes_.state().node)
+        (void)peers_.send(turn, to, all(), port::Channel::background);
+}
+
+Instant ForcedRemovals::due() const {
+    return std::min(records_.empty() ? port::never : send_at_, is_storing_ ? port::never : store_at_);
 }
 
 void ForcedRemovals::pump(const port::Turn& turn) {
-    // The node may have crashed before it had stored the latest change.
-    if (!std::exchange(has_started_, true)) follow(changes_.state().agreed, turn.now.wall);
-    if (turn.now.steady < due()) return;
+    if (!is_storing_ && store_at_ <= turn.now.steady) store(turn);
+    if (records_.empty() || turn.now.steady < send_at_) return;
+    send_at_ = turn.now.steady + send_removals_every;
+    // Each node starts at another member, so that every member hears from about one other in each period.
+    const std::vector<Member>& members = changes_.state().agreed.ring.members;
+    if (!members.empty()) send(turn, members[(changes_.state().node.value + ++sends_) % members.size()].node);
+}
+
+void ForcedRemovals::store(const port::Turn& turn) {
     store_at_ = port::never;
     is_storing_ = true;
-    auto work = base::work_of([&files = *files_, bytes = encode_removals(list_)] {
+    auto work = base::work_of([&files = *files_, bytes = encode_removals(all())] {
         return base::replace_whole_file(files, removals_name, bytes);
     });
     works_.start(turn, port::WorkQueue::ledger, std::move(work),

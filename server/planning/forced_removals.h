@@ -1,49 +1,54 @@
-// Remembers which of the autoscaler's machines have had their nodes force-removed, because such a machine may still
-// exist and hold the last copy of some writes. Every member keeps its own list in a file, so that an autoscaler learns
-// of a removal however long ago it happened. Event loop only.
+// Remembers which of the autoscaler's machines have had a node force-removed, because such a machine may still exist
+// and hold the last copy of some writes. Every member keeps the records in a file and sends them to the other members
+// in turn, so that they outlast restarts and the members that saw the removal. Event loop only.
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 
 #include "balance/node_names.h"
 #include "node/interfaces.h"
+#include "server/planning/messages.h"
 
 namespace ashlar::server {
 
-/// Returns the names by which an autoscaler knows the machines of all members that have not been force-removed.
-std::set<std::string> member_machines(const ledger::Agreed& agreed, const balance::NodeNames& names);
+/// Returns the name by which an autoscaler knows a member's machine.
+std::string machine_or_node_name(const ledger::Agreed& agreed, const balance::NodeNames& names, NodeId node);
 
 class ForcedRemovals final : public node::Module {
 public:
-    /// The time of each removal, by machine name.
-    using List = std::map<std::string, WallTime>;
-
-    /// Reads the list from the data directory `files`, which blocks. If `files` is null, the list is not stored.
+    /// Reads the records from the data directory `files`, which blocks. If `files` is null, they are not stored.
     ForcedRemovals(const node::Environment& environment, const node::Metadata& metadata, const node::Peers& peers,
                    Disk* files);
 
-    /// A name stays in the list until a member has it again.
-    const List& list() const { return list_; }
+    /// Returns the time since the removal for each machine that has not been rebuilt, by name.
+    std::map<std::string, Duration> ages(WallTime now) const;
 
     void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) override;
+    wire::MessageTypes messages() const override { return wire::types_of<MachineRecords>(); }
+    void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
     void pump(const port::Turn& turn) override;
-    Instant due() const override { return is_storing_ ? port::never : store_at_; }
+    Instant due() const override;
 
 private:
-    void follow(const ledger::Agreed& agreed, WallTime now);
+    /// Keeps the record, unless a later one for the same name is known.
+    void merge(const MachineRecord& record);
+    MachineRecords all() const;
+    void send(const port::Turn& turn, NodeId to) const;
+    void store(const port::Turn& turn);
 
     Log& log_;
     port::Works& works_;
     const ledger::Changes& changes_;
+    node::Peers peers_;
     balance::NodeNames names_;
     Disk* files_;
-    List list_;
+    std::map<std::string, MachineRecord> records_;
+    Instant send_at_{0};
+    std::size_t sends_ = 0;
     Instant store_at_ = port::never;
-    bool has_started_ = false;
     bool is_storing_ = false;
-    bool has_failed_ = false;  ///< The last attempt to store the list failed, which has been logged.
+    bool has_failed_ = false;  ///< The last attempt to store the records failed, which has been logged.
 };
 
 }  // namespace ashlar::server

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -28,10 +27,9 @@ public:
         return {};
     }
 
-    /// Ends the requests for machines whose nodes have joined, which an autoscaler that has stopped cannot do itself.
-    void end_requests(const std::set<std::string>& joined) {
-        std::erase_if(held_,
-                      [&](const Held& one) { return one.claim.is_requested && joined.contains(one.claim.name); });
+    /// Ends the requests for a machine whose node has joined, which an autoscaler that has stopped cannot do itself.
+    void end_requests(const std::string& name) {
+        std::erase_if(held_, [&](const Held& one) { return one.claim.is_requested && one.claim.name == name; });
     }
 
     bool empty() const { return held_.empty(); }

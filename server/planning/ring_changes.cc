@@ -329,8 +329,7 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
             if (asked.action == Action::advice)
                 report.advice = capacity_.advice(asked.rules.value_or(capacity_.rules_in_use()));
             report.claims = claims_.of_others(asked.autoscaler, turn.now.steady);
-            for (const auto& [name, at] : removals_.list())
-                report.force_removed[name] = Duration{std::max<std::int64_t>(turn.now.wall.us - at.us, 0)};
+            report.force_removed = removals_.ages(turn.now.wall);
             return send_report(turn, request, report);
     }
 }
@@ -342,8 +341,10 @@ void RingChanges::send_report(const port::Turn& turn, const port::AdminRequest& 
     turn.effects.answer(request.ticket, std::move(report));
 }
 
-void RingChanges::decided(const port::Turn&, const ledger::Agreed&, const ledger::Agreed& now) {
-    if (!claims_.empty()) claims_.end_requests(member_machines(now, names_));
+void RingChanges::decided(const port::Turn&, const ledger::Agreed& before, const ledger::Agreed& now) {
+    if (claims_.empty()) return;
+    for (const Member& member : now.ring.members)
+        if (before.member(member.node) == nullptr) claims_.end_requests(machine_or_node_name(now, names_, member.node));
 }
 
 void RingChanges::pump(const port::Turn& turn) {

@@ -131,7 +131,7 @@ struct RingReport {
     std::vector<std::string> waiting;    ///< The names of the nodes that are waiting to join.
     std::vector<CapacityAdvice> advice;  ///< The result of Action::advice.
     std::vector<MachineClaim> claims;  ///< For Action::advice and Action::claims, the claims of the other autoscalers.
-    /// For the same actions, the time since each machine in ForcedRemovals::list() lost its nodes.
+    /// For the same actions, the result of ForcedRemovals::ages().
     std::map<std::string, Duration> force_removed;
     AutoscaleNote note;
 };

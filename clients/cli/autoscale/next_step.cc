@@ -272,7 +272,7 @@ void Autoscale::release_unneeded(const Seen& seen, const thrift::CapacityAdvice&
         if (!is_in(node, advice.datacentre) || !is_new(node) || !is_own_name(node) || is_member(seen, node.name))
             continue;
         if (advice.state == "short" || advice.state == "blocked") unneeded_since_.erase(node.name);
-        if (!is_enough || !rules_.returns) continue;
+        if (!is_enough || !rules_.returns || seen.force_removed.contains(node.name)) continue;
         if (now - unneeded_since_.try_emplace(node.name, now).first->second < spare_s) continue;
         machines_.give_back(node.name, {node.datacentre, node.rack}, now);
         unneeded_since_.erase(node.name);

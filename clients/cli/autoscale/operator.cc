@@ -157,7 +157,7 @@ Operator::Operator(const Wanted& wanted, Session& session, LogWriter log_line, R
       next_(Rules{wanted.most, wanted.rules.least, !wanted.add_command.empty(), wanted.replace_dead_after_s,
                   !wanted.remove_command.empty(), wanted.rules.machine_time_s}),
       clocks_(now(), time_of_day()),
-      claims_(random_id()) {}
+      claims_(random_id(), wanted.look_every_s) {}
 
 Result<Seen> Operator::poll() {
     for (std::size_t asked = 1;; ++asked) {
@@ -223,7 +223,7 @@ std::optional<std::vector<Step>> Operator::decide() {
 }
 
 std::vector<thrift::ChangeRingResponse> Operator::claim(const Claims& claims) {
-    const thrift::ChangeRingRequest* request = claims_.due(claims);
+    const thrift::ChangeRingRequest* request = claims_.due(claims, now());
     return request == nullptr ? std::vector<thrift::ChangeRingResponse>() : tell_all(*request);
 }
 

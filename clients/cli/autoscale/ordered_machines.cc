@@ -24,6 +24,8 @@ constexpr std::int64_t rack_known_s = 30 * 24 * 3600;
 /// How long to wait before reusing a released machine's name. Names must be reused, because the operator may have
 /// issued certificates for only a fixed set of them.
 constexpr std::int64_t name_rests_s = 3600;
+/// How long to report a machine that may be that of a force-removed node. The autoscaler cannot see it being released.
+constexpr std::int64_t kept_reported_s = 24 * 3600;
 
 /// Returns the pause before the next attempt to start a machine. It doubles from one minute up to 30 minutes.
 std::int64_t pause_after(std::int64_t tries) {
@@ -134,6 +136,7 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
     std::erase_if(memory_.broken, [&](const auto& one) {
         const auto& [name, broken] = one;
         if (is_member(seen, name)) return true;
+        if (seen.force_removed.contains(name) && now - broken.since >= kept_reported_s) return true;
         if (broken.state == BrokenState::runs_on) return is_in_use(seen, name);
         return broken.state == BrokenState::was_returned && now - broken.since >= name_rests_s;
     });
@@ -149,7 +152,7 @@ std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(const Seen
         if (!returns_ || broken.state == BrokenState::was_returned || now - broken.since < retry_most_s) continue;
         if (seen.others.requested.contains(name)) continue;
         // No node may have appeared because the add command found the machine of a force-removed node.
-        if (broken.state == BrokenState::runs_on && seen.force_removed.contains(name)) continue;
+        if (seen.force_removed.contains(name)) continue;
         broken = {broken.where, BrokenState::is_returned_now, now};
         out.emplace_back(name, broken.where);
     }

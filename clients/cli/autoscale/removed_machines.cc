@@ -51,8 +51,7 @@ void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaite
     });
     for (const thrift::NodeStanding& node : seen.nodes) {
         const std::string& name = node.name;
-        if (!is_former_member(node) || !is_own_name(node)) continue;
-        if (force_removed_.contains(name) || seen.force_removed.contains(name)) continue;
+        if (!is_former_member(node) || !is_own_name(node) || force_removed_.contains(name)) continue;
         if (!awaited.contains(name) && !is_in_use(seen, name) && !releases_.contains(name))
             record_.unreleased.try_emplace(name);
     }
@@ -73,6 +72,9 @@ void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaite
         }
         std::erase_if(record_.unreleased, [&](const auto& one) { return is_in_use(seen, one.first); });
     }
+    const auto is_force_removed = [&seen](const auto& one) { return seen.force_removed.contains(one.first); };
+    std::erase_if(record_.unreleased, is_force_removed);
+    std::erase_if(releases_, is_force_removed);
     for (auto& [name, where] : record_.unreleased) locate(seen, name, where);
 }
 

@@ -13,7 +13,8 @@ endforeach
 heard = static_library('fuzzed-wire', wire_modules, include_directories: wire_folders, dependencies: [interfaces, lz4], cpp_args: fuzzed_args)
 # Nothing in the fuzz target refers to the messages of modules, so a library would not contribute them.
 module_messages = files('../../../kernel/features/feed/messages.cc', '../../../kernel/features/serial/messages.cc',
-  '../../../server/inspect/messages.cc', '../../../server/quota/messages.cc', '../../../server/slow_log/messages.cc')
+  '../../../server/inspect/messages.cc', '../../../server/planning/messages.cc',
+  '../../../server/quota/messages.cc', '../../../server/slow_log/messages.cc')
 foreach target : ['wire_frame', 'gossip', 'hint', 'agreed', 'position']
   fuzzers += executable('fuzz_' + target, 'fuzz_' + target + '.cc', target == 'wire_frame' ? module_messages : [],
     include_directories: wire_folders, link_with: heard, dependencies: interfaces, cpp_args: fuzz_args, link_args: fuzz_args)

@@ -324,35 +324,48 @@ TEST_F(RingChangesTest, AnAutoscalerLearnsTheClaimsOfOthersUntilTheyAreReplacedO
     EXPECT_EQ(known_to("b"), "");
 }
 
-TEST_F(AutoscaledRingTest, ARequestEndsOnceItsNodeIsAMember) {
-    claim("a", {{"node-2", true, seconds(900)}, {"node-3", false, seconds(900)}, {"node-5", true, seconds(900)}});
+TEST_F(AutoscaledRingTest, ARequestEndsOnceItsNodeHasJoined) {
+    claim("a", {{"node-4", true, seconds(900)}, {"node-5", true, seconds(900)}});
+    cluster_.come_home_empty(4);
+    const std::vector<server::MachineClaim> left = claim("b", {}).claims;
+    ASSERT_EQ(left.size(), 1u);
+    EXPECT_EQ(left[0].name, "node-5");
+}
+
+TEST_F(AutoscaledRingTest, ANodeThatHandsOverItsDataIsNotRecordedAsForceRemoved) {
     server::RingRequest request = plan();
     request.leave = {"node-4"};
     begin(request);
-    std::vector<std::string> names;
-    for (const server::MachineClaim& left : claim("b", {}).claims) names.push_back(left.name);
-    EXPECT_EQ(kit::joined(names), kit::joined(std::vector<std::string>{"node-3", "node-5"}));
     finish_rebalancing();
-    EXPECT_TRUE(claim("b", {}).force_removed.empty()) << "node-4 has handed over its data";
+    EXPECT_TRUE(claim("a", {}).force_removed.empty());
+}
+
+TEST_F(AutoscaledRingTest, AMemberThatJoinsLaterLearnsOfAForcedRemoval) {
+    force_remove_node_4();
+    const std::uint32_t successor = cluster_.come_home_empty(3);
+    cluster_.run(seconds(1));
+    EXPECT_EQ(claim("a", {}, successor).force_removed.count("node-4"), 1u);
 }
 
 TEST_F(AutoscaledRingTest, EveryMemberRemembersAForcedRemovalAfterARestart) {
     force_remove_node_4();
     cluster_.run(seconds(60));
+    for (std::uint32_t node = 1; node <= 3; ++node) cluster_.at(node).restart();
     for (std::uint32_t node = 1; node <= 3; ++node) {
-        restart(node);
         const auto removed = claim("a", {}, node).force_removed;
         ASSERT_EQ(removed.size(), 1u) << node;
         EXPECT_GE(removed.at("node-4"), seconds(60));
     }
 }
 
-TEST_F(AutoscaledRingTest, ADamagedListOfForcedRemovalsDoesNotStopTheNode) {
+TEST_F(AutoscaledRingTest, ADamagedListOfForcedRemovalsIsRestoredByTheOtherMembers) {
     force_remove_node_4();
     for (const View content : {View(), View("ASHRFRM1 and then something else")}) {
         ASSERT_TRUE(base::write_whole_file(cluster_.at(1).disk, "force_removed", content));
         restart(1);
-        EXPECT_TRUE(claim("a", {}).force_removed.empty());
+        cluster_.run(seconds(40));
+        EXPECT_EQ(claim("a", {}).force_removed.count("node-4"), 1u);
+        EXPECT_NE(View(*base::read_whole_file(cluster_.at(1).disk, "force_removed", 4096)), content);
     }
 }
 

@@ -98,15 +98,16 @@ TEST(AutoscaleClaims, ARequestIsAdoptedEvenIfThisAutoscalerWouldRestThatName) {
 }
 
 TEST(AutoscaleClaims, ClaimsAreRepeatedAtEveryPollAndWithdrawnOnce) {
-    ClaimsNotice notice("a");
-    EXPECT_EQ(notice.due({}), nullptr);
+    ClaimsNotice notice("a", 15);
+    EXPECT_EQ(notice.due({}, 0), nullptr);
     const Claims reserving{{}, {"east-4"}}, requesting{{"east-5"}, {}};
-    ASSERT_NE(notice.due(reserving), nullptr);
-    EXPECT_GT(notice.due(reserving)->claims.at(0).lasts_s, 10 * 60) << "a remove command may run for so long";
-    EXPECT_TRUE(notice.due(requesting)->claims.at(0).is_requested);
-    EXPECT_GE(notice.due(requesting)->claims.at(0).lasts_s, 15 * 60) << "a machine may take so long to start";
-    EXPECT_TRUE(notice.due({})->claims.empty());
-    EXPECT_EQ(notice.due({}), nullptr);
+    ASSERT_NE(notice.due(reserving, 0), nullptr);
+    EXPECT_GT(notice.due(reserving, 0)->claims.at(0).lasts_s, 10 * 60) << "a remove command may run for so long";
+    EXPECT_TRUE(notice.due(requesting, 0)->claims.at(0).is_requested);
+    EXPECT_EQ(notice.due(requesting, 300)->claims.at(0).lasts_s, 600) << "the machine is then overdue";
+    EXPECT_GT(notice.due(requesting, 3600)->claims.at(0).lasts_s, 2 * 15);
+    EXPECT_TRUE(notice.due({}, 3600)->claims.empty());
+    EXPECT_EQ(notice.due({}, 4200), nullptr);
 }
 
 TEST(AutoscaleClaims, TheNameOfAForceRemovedNodeIsNeverAdopted) {

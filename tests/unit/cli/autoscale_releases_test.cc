@@ -94,15 +94,25 @@ TEST(AutoscaleReleases, AMachineThatNeverJoinsIsKeptIfItMayBeThatOfAForceRemoved
     EXPECT_TRUE(released.contains("east-5"));
     EXPECT_FALSE(released.contains("east-4"));
     EXPECT_NE(scale.troubles(east.seen, 3 * 3600).at("east").find("has not released east-4"), std::string::npos);
+    east.set_advice("steady", 3, 3);
+    (void)scale.next(east.seen, 25 * 3600);
+    EXPECT_EQ(scale.troubles(east.seen, 25 * 3600)["east"].find("east-4"), std::string::npos);
 }
 
-TEST(AutoscaleReleases, AForceRemovedNodeThatRunsAgainIsNotReleased) {
-    East east(4);
-    east.seen.nodes[3].member = false;
-    east.seen.nodes[3].epoch = east.seen.epoch = 2;
-    east.seen.force_removed["east-4"] = 90 * 24 * 3600;
-    east.set_advice("steady", 3, 3);
-    EXPECT_EQ(sentences(Autoscale({.most = 5, .adds = true, .returns = true}).next(east.seen, 0)), "");
+TEST(AutoscaleReleases, AForceRemovedNodeThatRunsAgainIsNotReleasedWithOrWithoutItsData) {
+    for (const bool has_data : {false, true}) {
+        East east(4);
+        east.seen.epoch = 2;
+        east.seen.nodes[3].member = false;
+        east.seen.nodes[3].epoch = has_data ? 2 : 0;
+        east.set_advice("steady", 3, 3);
+        Autoscale scale({.most = 5, .adds = true, .returns = true});
+        east.seen.moves = true;
+        (void)scale.next(east.seen, 0);  // The polled node has not received the record yet.
+        east.seen.moves = false;
+        east.seen.force_removed["east-4"] = 90 * 24 * 3600;
+        for (std::int64_t now = 15; now < 7200; now += 15) ASSERT_EQ(sentences(scale.next(east.seen, now)), "");
+    }
 }
 
 TEST(AutoscaleReleases, AForceRemovedNodeThatHasBeenRebuiltIsTreatedLikeAnyOther) {

@@ -6,6 +6,7 @@
 #include "features/serial/messages.h"
 #include "kit/hash.h"
 #include "server/inspect/messages.h"
+#include "server/planning/messages.h"
 #include "server/quota/messages.h"
 #include "server/slow_log/messages.h"
 #include "tables/hint_record.h"
@@ -14,7 +15,7 @@
 namespace ashlar::wire {
 namespace {
 
-constexpr std::size_t message_count = 61;
+constexpr std::size_t message_count = 62;
 
 /// Returns the messages of the core and of all modules, in the order of their numbers.
 std::vector<Message> one_of_each() {
@@ -153,6 +154,7 @@ std::vector<Message> one_of_each() {
         feed::WatchRequest{Ref{20}, TableId{3}, 4},
         feed::WatchResponse{Ref{20}, TableId{3}, 4, true},
         feed::WriteNotice{TableId{3}, {4, 5}, true},
+        server::MachineRecords{{{"east-4", Epoch{7}, WallTime{8}, true}}},
     };
 }
 
