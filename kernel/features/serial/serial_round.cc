@@ -179,7 +179,8 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const SerialVote& v
     // A replica has promised a higher ballot. This round may still succeed, but the next needs a higher ballot.
     if (vote.promised != 0)
         parts_.promises.outbid(turn.now.steady, round->table, round->token, round->ballot, vote.promised);
-    vote_time_.note(voter->asked, turn.now.steady);
+    // Refusals and confirmations do not count, because they do not wait for the disk as a new leader must.
+    if (vote.fault.none() && round->step != Step::confirming) vote_time_.note(voter->asked, turn.now.steady);
     if (vote.fault.none())
         parts_.silent.voted(from);
     else if (const auto code = static_cast<Code>(vote.fault.code); code == Code::conflict || code == Code::overloaded)
