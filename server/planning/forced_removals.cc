@@ -50,10 +50,6 @@ Result<MachineRecords> read_removals(Disk& files) {
     return all;
 }
 
-bool is_force_removed(const ledger::Agreed& agreed, NodeId node) {
-    return std::ranges::binary_search(agreed.move.dead, node);
-}
-
 }  // namespace
 
 std::string machine_or_node_name(const ledger::Agreed& agreed, const balance::NodeNames& names, NodeId node) {
@@ -95,19 +91,21 @@ void ForcedRemovals::merge(const MachineRecord& record) {
 void ForcedRemovals::decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) {
     // A node that has only just joined cannot tell what has changed.
     if (before.member(changes_.state().node) == nullptr || (records_.empty() && now.move.dead.empty())) return;
-    std::vector<std::pair<NodeId, std::string>> newcomers;
-    for (const Member& member : now.members()) {
-        const bool is_removed = is_force_removed(now, member.node);
-        if (is_removed ? is_force_removed(before, member.node) : before.member(member.node) != nullptr) continue;
-        const std::string name = machine_or_node_name(now, names_, member.node);
-        if (!is_removed)
-            newcomers.emplace_back(member.node, name);
-        else if (kit::is_given_name(name, member.datacentre))
+    for (const NodeId node : now.move.dead) {
+        const Member* member = now.member(node);
+        const std::string name = machine_or_node_name(now, names_, node);
+        // A record for an earlier removal is missing if this node crashed before it had stored it.
+        const bool is_recorded = std::ranges::binary_search(before.move.dead, node) && records_.contains(name);
+        if (member != nullptr && kit::is_given_name(name, member->datacentre) && !is_recorded)
             merge({name, now.epoch(), turn.now.wall});
     }
-    for (const auto& [node, name] : newcomers) {
-        if (records_.contains(name)) merge({name, now.epoch(), turn.now.wall, true});
-        send(turn, node);
+    const Ring& former = before.move.former.empty() ? before.ring : before.move.former.front().ring;
+    for (const Member& member : now.ring.members) {
+        if (records_.empty() || former.member(member.node) != nullptr) continue;
+        // A node counts only once it has finished joining, because its join may be cancelled.
+        const std::string name = machine_or_node_name(now, names_, member.node);
+        if (!now.move.any() && records_.contains(name)) merge({name, now.epoch(), turn.now.wall, true});
+        if (before.member(member.node) == nullptr) send(turn, member.node);
     }
 }
 

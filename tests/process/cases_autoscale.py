@@ -290,10 +290,16 @@ class AutoscaleOfFourNodes(ScalingCluster):
         def machine(action):
             subprocess.run([SCRIPT, action], env={**self.environment, "ASHLAR_NODE": "node-1"}, check=action == "add")
 
+        def settle():
+            wait_until("rebalancing", lambda: not json.loads(self.ashlar("--json", "cluster", "status")).get("plan"), 3 * PATIENCE_S)
+
+        def is_gone():
+            return all(node.state == "down" for node in self.cluster.status(0).nodes if not node.member)
+
         def change(*words):
             wait_until("a plan", lambda: Cli(self.cluster.daemons[0])("cluster", "plan", *words).returncode == 0)
             self.ashlar("cluster", "commit", json.loads(self.ashlar("--json", "cluster", "plan", *words))["plan"])
-            wait_until("rebalancing", lambda: not json.loads(self.ashlar("--json", "cluster", "status")).get("plan"), 3 * PATIENCE_S)
+            settle()
 
         def requested():
             said = self.run_autoscale("--min-nodes", "6", "--max-nodes", "6", "--scale-up-after", "5s", "--machine-time", "0s", "--every", "1",
@@ -313,10 +319,20 @@ class AutoscaleOfFourNodes(ScalingCluster):
             daemon.start()
         self.assertEqual(requested(), "node-2")
         machine("add")
+        wait_until("a plan", lambda: Cli(self.cluster.daemons[0])("cluster", "plan", "--join", "node-1").returncode == 0)
+        plan = json.loads(self.ashlar("--json", "cluster", "plan", "--join", "node-1"))["plan"]
+        with self.cluster.daemons[3].paused():  # This keeps the join from finishing.
+            self.ashlar("cluster", "commit", plan)
+            self.ashlar("cluster", "cancel")
+        settle()
+        machine("remove")
+        wait_until("the node to be down", is_gone)
+        self.assertEqual(requested(), "node-2")
+        machine("add")
         change("--join", "node-1")
         change("--leave", "node-1")
         machine("remove")
-        wait_until("the node to be down", lambda: all(node.state == "down" for node in self.cluster.status(0).nodes if not node.member))
+        wait_until("the node to be down", is_gone)
         self.assertEqual(requested(), "node-1")
 
     def test_nobody_is_told_to_release_a_dead_node_that_holds_the_last_copy(self):

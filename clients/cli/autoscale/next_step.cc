@@ -272,8 +272,9 @@ void Autoscale::release_unneeded(const Seen& seen, const thrift::CapacityAdvice&
         if (!is_in(node, advice.datacentre) || !is_new(node) || !is_own_name(node) || is_member(seen, node.name))
             continue;
         if (advice.state == "short" || advice.state == "blocked") unneeded_since_.erase(node.name);
-        if (!is_enough || !rules_.returns || seen.force_removed.contains(node.name)) continue;
+        if (!is_enough || !rules_.returns) continue;
         if (now - unneeded_since_.try_emplace(node.name, now).first->second < spare_s) continue;
+        if (seen.force_removed.contains(node.name)) continue;  // troubles() reports this machine.
         machines_.give_back(node.name, {node.datacentre, node.rack}, now);
         unneeded_since_.erase(node.name);
     }
@@ -349,6 +350,13 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
                 "will not replace " + kit::joined(dead) +
                 ", because several nodes being down may indicate a network partition: restart or force-remove them");
         std::ranges::move(removed_.troubles(seen, advice.datacentre), std::back_inserter(parts));
+        for (const thrift::NodeStanding& node : seen.nodes) {
+            const auto unneeded = unneeded_since_.find(node.name);
+            if (is_new(node) && is_in(node, advice.datacentre) && seen.force_removed.contains(node.name) &&
+                unneeded != unneeded_since_.end() && now - unneeded->second >= spare_s)
+                parts.push_back("does not need " + node.name +
+                                ", which may be the machine of a force-removed node: release it yourself");
+        }
         if (const auto refusal = refusals_.find(advice.datacentre); refusal != refusals_.end())
             parts.push_back("had a plan rejected: " + refusal->second);
         for (const std::string& part : parts) {

@@ -196,8 +196,8 @@ Found CsvRows::next() {
         out = piece->refusal ? refuse(piece->refusal->reason, piece->refusal->detail) : record_of(piece->fields);
     if (out.kind == Found::Kind::record && piece->may_be_cut && is_strict)
         out = refuse("row that may have been split by a line break",
-                     "--strict needs this line and those next to it to have exactly as many delimiters as the header, "
-                     "so put a field that has a line break in quotes");
+                     "--strict needs this line and those next to it to have exactly as many delimiters as the header: "
+                     "put a field that has a line break in quotes, or omit --strict if rows end with a delimiter");
     if (out.kind == Found::Kind::record) {
         const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
         if (std::ranges::any_of(piece->fields, has_backslash)) with_backslashes_.add(piece->line);

@@ -112,6 +112,7 @@ TEST(AutoscaleReleases, AForceRemovedNodeThatRunsAgainIsNotReleasedWithOrWithout
         east.seen.moves = false;
         east.seen.force_removed["east-4"] = 90 * 24 * 3600;
         for (std::int64_t now = 15; now < 7200; now += 15) ASSERT_EQ(sentences(scale.next(east.seen, now)), "");
+        EXPECT_EQ(scale.troubles(east.seen, 7200)["east"].contains("does not need east-4"), !has_data);
     }
 }
 
