@@ -406,7 +406,9 @@ class Files(OneNode):
         self.assertEqual(self.cli("get", "2", "-t", "short").stdout, b'{"id":"2","name":"Bob","note":""}')
         self.assertIn(b"3 rows have fewer fields than the header, on lines 3-4, 6", self.cli("import", path, "-t", "short").stdout)
         code, report = self.cli.json("import", path, "-t", "short", "--strict")
-        self.assertEqual((code, report["stored"], report["short_rows"]["count"], report["refused"]["reasons"][0]["lines"]), (1, 2, 0, [3, 4, 6]))
+        # The two whole rows lie next to short ones, of which they could be parts.
+        refused = sorted(one["lines"] for one in report["refused"]["reasons"])
+        self.assertEqual((code, report["stored"], report["short_rows"]["count"], refused), (1, 0, 0, [[2, 5], [3, 4, 6]]))
 
     def test_allow_short_rows_stores_those_that_would_be_taken_for_damaged(self):
         path = self.workspace.file("sparse.csv", "id,name,note\n" + "".join("%d,Ann%s\n" % (row, ",paid" if row % 150 else "") for row in range(400)))
@@ -417,7 +419,7 @@ class Files(OneNode):
         self.assertEqual((code, report["stored"], report["short_rows"]["lines"]), (0, 400, [2, 152, 302]))
 
     def test_the_report_lists_the_rows_that_a_line_break_may_have_cut_and_strict_refuses_them(self):
-        path = self.workspace.file("cut.csv", 'id,note\n1,first line\nsecond line\n2,whole\n3,"quoted"\nTotal\n')
+        path = self.workspace.file("cut.csv", 'id,note\n1,first line\nsecond line\n"2",whole\n3,"quoted"\nTotal\n')
         code, report = self.cli.json("import", path, "-t", "cut", "--create-table", "--strict")
         self.assertEqual((code, report["stored"], sorted(line for one in report["refused"]["reasons"] for line in one["lines"])), (1, 2, [2, 3, 6]))
         self.assertEqual(set(self.exported("cut")), {"2", "3"})

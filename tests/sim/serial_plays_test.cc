@@ -425,6 +425,8 @@ TEST(SerialScripts, ALeaderAsksAgainForVotesThatWereLost) {
             stage.get_another({0, {1, 2}});  // This gets the replicas to store a promise for the restarted node.
             stage.lose_votes(2);
             stage.expect_service({0, {1, 2}}, 1);
+            stage.lose_votes(2);
+            EXPECT_TRUE(stage.read({0, {1, 2}})) << "the leader has only its ballot to confirm";
         },
         Sabotage::none);
     EXPECT_EQ(outcome.anomaly, "");

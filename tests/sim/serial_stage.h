@@ -34,6 +34,8 @@ public:
     /// Reads the key. This method and the following ones act as clients, and record their results in the history. A
     /// write without a response may take effect at any later time.
     void get(const Via& via);
+    /// Does the same, and returns whether the read succeeded.
+    bool read(const Via& via);
     /// Reads a key in another partition.
     void get_another(const Via& via);
     /// Reads a snapshot from the change feed, and records the delivered value of the key as a read.
@@ -66,7 +68,6 @@ private:
     bool holds_back(std::size_t from, std::size_t to, const wire::Message& message) override;
     OwnedAnswer ask(const Via& via, OwnedOrder order);
     OwnedOrder order_of(const Write& write);
-    bool read(const Via& via);
     bool send(const Via& via, const Write& write, const OwnedOrder& order);
     void note_value(std::uint64_t value, const OwnedAnswer& answer);
 

@@ -184,7 +184,7 @@ void SerialLeader::look_at(const port::Turn& turn, Round& round) {
     }
     if (silent_at <= now) {
         for (const Voter& voter : awaited_peers(round)) parts_.silent.note(voter.node, now);
-        if (round.step == Step::reading) repeat_read(turn, round);
+        if (round.step != Step::writing) repeat_read(turn, round);
     }
     if (round.step == Step::confirming) ask_for_promises(turn, round, true);
     count_votes(turn, round);

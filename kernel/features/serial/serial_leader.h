@@ -81,7 +81,7 @@ private:
         Instant step_began, until;
         Instant resumes_at;  ///< The end of Step::yielding.
         SerialVotes votes;
-        /// What the read step has asked of the replicas, until that request has been repeated.
+        /// What a read or confirmation has asked of the replicas, until that request has been repeated.
         std::optional<SerialRead::Wants> read_to_repeat;
         Bytes latest;                      ///< The latest entry found so far, or empty.
         request::Reservation large_claim;  ///< Covers `latest` if it is large.

@@ -146,6 +146,7 @@ void SerialLeader::repeat_read(const port::Turn& turn, Round& round) {
 
 void SerialLeader::confirm(const port::Turn& turn, Round& round) {
     begin_step(turn, round, Step::confirming);
+    round.read_to_repeat = SerialRead::Wants::promise;
     // This node's vote counts at once, because it has already checked its own promise since these requests arrived.
     own_vote(round).state = Voter::State::yes;
     count_votes(turn, round);
