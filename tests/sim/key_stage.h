@@ -31,7 +31,7 @@ public:
         const char* resolver = "dotted_version_vector";
         std::uint32_t context_actors = port::Limits{}.context_actors;
         std::uint32_t tracked_keys_most = port::Limits{}.tracked_keys_most;
-        Duration link_delay_max = Storm{}.link_delay_max;
+        Duration link_delay_max = milliseconds(1);
     };
     /// The stages of moving the key's partition. New replicas get writes from `joint` on, and reads from `switched` on.
     enum class Move : std::uint8_t { planned, joint, switched, arrived };
