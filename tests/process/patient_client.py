@@ -2,8 +2,8 @@
 
 import copy
 import itertools
-import os
 import time
+import uuid
 
 import client  # noqa: F401  (importing it puts the generated Thrift code on the path)
 from thrift.protocol.TBinaryProtocol import TBinaryProtocolAccelerated
@@ -48,7 +48,7 @@ class Client:
             request.options = copy.copy(request.options) or RequestOptions()
             request.options.timeout_ms = self.timeout_ms
         if call == "put":
-            request.options.request_id = request.options.request_id or os.urandom(16)
+            request.options.request_id = request.options.request_id or uuid.uuid4().bytes
         twice = (call in ("get", "exists", "multi_get", "scan", "ring") or call == "remove" and request.context
                  or call == "put" and not (request.overwrite or request.operation))
         end = time.monotonic() + self.patience_s
