@@ -599,8 +599,8 @@ struct ChangeRingResponse {
   43: optional i64 assumed_bytes_per_second
   /** From "advice" and "claims": the claims of all autoscalers except the one that asks. */
   44: optional list<MachineClaim> claims
-  /** From "advice" and "claims": the autoscaler's machines whose nodes were force-removed, by name (since 1.0.0). */
-  45: optional map<string, i64> force_removed_s_ago
+  /** From "advice" and "claims": the names of the autoscaler's machines whose nodes were force-removed (since 1.0.0). */
+  45: optional set<string> force_removed
 }
 struct DescribeTablesRequest {
   /** Empty for all tables. */

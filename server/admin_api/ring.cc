@@ -190,8 +190,7 @@ void fill_ring(const RingReport& report, thrift::ChangeRingResponse& answer) {
         one.lasts_s = static_cast<std::int32_t>(claim.lasts.us / seconds(1).us);
     }
     answer.__isset.claims = !report.claims.empty();
-    for (const auto& [name, ago] : report.force_removed) answer.force_removed_s_ago[name] = ago.us / seconds(1).us;
-    answer.__isset.force_removed_s_ago = !report.force_removed.empty();
+    if (!report.force_removed.empty()) answer.__set_force_removed(report.force_removed);
     answer.autoscale.sentences = report.note.sentences;
     answer.autoscale.memory = report.note.memory;
     answer.autoscale.written_s = report.note.written_s;

@@ -1,9 +1,9 @@
 // Remembers which of the autoscaler's machines have had a node force-removed, because such a machine may still exist
-// and hold the last copy of some writes. Every member keeps the records in a file and sends them to the other members
+// and hold the last copy of some writes. Every member keeps the names in a file and sends them to the other members
 // in turn, so that they outlast restarts and the members that saw the removal. Event loop only.
 #pragma once
 
-#include <map>
+#include <set>
 #include <string>
 
 #include "balance/node_names.h"
@@ -17,23 +17,21 @@ std::string machine_or_node_name(const ledger::Agreed& agreed, const balance::No
 
 class ForcedRemovals final : public node::Module {
 public:
-    /// Reads the records from the data directory `files`, which blocks. If `files` is null, they are not stored.
+    /// Reads the names from the data directory `files`, which blocks. If `files` is null, they are not stored.
     ForcedRemovals(const node::Environment& environment, const node::Metadata& metadata, const node::Peers& peers,
                    Disk* files);
 
-    /// Returns the time since the removal for each machine that has not been rebuilt, by name.
-    std::map<std::string, Duration> ages(WallTime now) const;
+    /// A name is never dropped, because no event in the cluster proves that the machine's disks are gone.
+    const std::set<std::string>& machines() const { return machines_; }
 
     void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) override;
-    wire::MessageTypes messages() const override { return wire::types_of<MachineRecords>(); }
+    wire::MessageTypes messages() const override { return wire::types_of<ForceRemovedMachines>(); }
     void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
     void pump(const port::Turn& turn) override;
     Instant due() const override;
 
 private:
-    /// Keeps the record, unless a later one for the same name is known.
-    void merge(const MachineRecord& record);
-    MachineRecords all() const;
+    void add(const std::string& machine);
     void send(const port::Turn& turn, NodeId to) const;
     void store(const port::Turn& turn);
 
@@ -43,12 +41,12 @@ private:
     node::Peers peers_;
     balance::NodeNames names_;
     Disk* files_;
-    std::map<std::string, MachineRecord> records_;
+    std::set<std::string> machines_;
     Instant send_at_{0};
     std::size_t sends_ = 0;
     Instant store_at_ = port::never;
     bool is_storing_ = false;
-    bool has_failed_ = false;  ///< The last attempt to store the records failed, which has been logged.
+    bool has_failed_ = false;  ///< The last attempt to store the names failed, which has been logged.
 };
 
 }  // namespace ashlar::server

@@ -6,16 +6,10 @@
 namespace ashlar::server {
 
 template <class Io, class M>
-void fields(Io& io, M& m, const MachineRecords*) {
-    constexpr std::size_t record_least = 11;
-    io.list(m.records, record_least, wire::pieces_max, [](Io& one, auto& record) {
-        one.text(record.name);
-        one.number(record.epoch.value);
-        one.signed_word(record.at.us);
-        one.flag(record.is_rebuilt);
-    });
+void fields(Io& io, M& m, const ForceRemovedMachines*) {
+    io.list(m.names, 1, wire::pieces_max, [](Io& one, auto& name) { one.text(name); });
 }
 
-const wire::MessageType MachineRecords::type = wire::describe<MachineRecords>(61, "machine_records", 19);
+const wire::MessageType ForceRemovedMachines::type = wire::describe<ForceRemovedMachines>(61, "force_removed", 19);
 
 }  // namespace ashlar::server

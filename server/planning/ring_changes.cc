@@ -329,7 +329,7 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
             if (asked.action == Action::advice)
                 report.advice = capacity_.advice(asked.rules.value_or(capacity_.rules_in_use()));
             report.claims = claims_.of_others(asked.autoscaler, turn.now.steady);
-            report.force_removed = removals_.ages(turn.now.wall);
+            report.force_removed = removals_.machines();
             return send_report(turn, request, report);
     }
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -131,8 +132,8 @@ struct RingReport {
     std::vector<std::string> waiting;    ///< The names of the nodes that are waiting to join.
     std::vector<CapacityAdvice> advice;  ///< The result of Action::advice.
     std::vector<MachineClaim> claims;  ///< For Action::advice and Action::claims, the claims of the other autoscalers.
-    /// For the same actions, the result of ForcedRemovals::ages().
-    std::map<std::string, Duration> force_removed;
+    /// For the same actions, the result of ForcedRemovals::machines().
+    std::set<std::string> force_removed;
     AutoscaleNote note;
 };
 

@@ -286,7 +286,7 @@ class AutoscaleOfFourNodes(ScalingCluster):
         self.assertIn("n3 is down: replacing it with node-1\nn3 has been force-removed. Release its machine", said())
         self.assertNotIn("node-2", said())
 
-    def test_an_autoscaler_that_starts_after_a_forced_removal_avoids_that_name_until_it_is_rebuilt(self):
+    def test_an_autoscaler_that_starts_after_a_forced_removal_neither_requests_nor_releases_that_name(self):
         def machine(action):
             subprocess.run([SCRIPT, action], env={**self.environment, "ASHLAR_NODE": "node-1"}, check=action == "add")
 
@@ -319,21 +319,15 @@ class AutoscaleOfFourNodes(ScalingCluster):
             daemon.start()
         self.assertEqual(requested(), "node-2")
         machine("add")
-        wait_until("a plan", lambda: Cli(self.cluster.daemons[0])("cluster", "plan", "--join", "node-1").returncode == 0)
-        plan = json.loads(self.ashlar("--json", "cluster", "plan", "--join", "node-1"))["plan"]
-        with self.cluster.daemons[3].paused():  # This keeps the join from finishing.
-            self.ashlar("cluster", "commit", plan)
-            self.ashlar("cluster", "cancel")
-        settle()
+        change("--join", "node-1")
+        change("--leave", "node-1")
+        said = self.run_autoscale("--min-nodes", "5", "--max-nodes", "6", "--every", "1", "--remove-command", "true")
+        wait_until("the report", lambda: "has not released node-1" in said())
+        self.end_autoscale()
+        self.assertNotIn("remove command", said())
         machine("remove")
         wait_until("the node to be down", is_gone)
         self.assertEqual(requested(), "node-2")
-        machine("add")
-        change("--join", "node-1")
-        change("--leave", "node-1")
-        machine("remove")
-        wait_until("the node to be down", is_gone)
-        self.assertEqual(requested(), "node-1")
 
     def test_nobody_is_told_to_release_a_dead_node_that_holds_the_last_copy(self):
         self.ashlar("table", "create", "single", "--replicas", "1")

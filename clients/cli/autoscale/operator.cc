@@ -86,7 +86,7 @@ std::vector<thrift::ChangeRingResponse> tell_members(const Session& session, con
 void add_names(const thrift::ChangeRingResponse& answer, Seen& into) {
     for (const thrift::MachineClaim& claim : answer.claims)
         (claim.is_requested ? into.others.requested : into.others.reserved).insert(claim.name);
-    into.force_removed.insert(answer.force_removed_s_ago.begin(), answer.force_removed_s_ago.end());
+    into.force_removed.insert(answer.force_removed.begin(), answer.force_removed.end());
 }
 
 /// Returns the name by which the autoscaler knows a node. Several nodes on one machine have the machine's name.

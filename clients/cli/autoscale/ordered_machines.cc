@@ -24,8 +24,6 @@ constexpr std::int64_t rack_known_s = 30 * 24 * 3600;
 /// How long to wait before reusing a released machine's name. Names must be reused, because the operator may have
 /// issued certificates for only a fixed set of them.
 constexpr std::int64_t name_rests_s = 3600;
-/// How long to report a machine that may be that of a force-removed node. The autoscaler cannot see it being released.
-constexpr std::int64_t kept_reported_s = 24 * 3600;
 
 /// Returns the pause before the next attempt to start a machine. It doubles from one minute up to 30 minutes.
 std::int64_t pause_after(std::int64_t tries) {
@@ -135,8 +133,7 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
     }
     std::erase_if(memory_.broken, [&](const auto& one) {
         const auto& [name, broken] = one;
-        if (is_member(seen, name)) return true;
-        if (seen.force_removed.contains(name) && now - broken.since >= kept_reported_s) return true;
+        if (is_member(seen, name) || seen.force_removed.contains(name)) return true;
         if (broken.state == BrokenState::runs_on) return is_in_use(seen, name);
         return broken.state == BrokenState::was_returned && now - broken.since >= name_rests_s;
     });
@@ -151,8 +148,6 @@ std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(const Seen
         // that an earlier autoscaler began but did not see finish.
         if (!returns_ || broken.state == BrokenState::was_returned || now - broken.since < retry_most_s) continue;
         if (seen.others.requested.contains(name)) continue;
-        // No node may have appeared because the add command found the machine of a force-removed node.
-        if (seen.force_removed.contains(name)) continue;
         broken = {broken.where, BrokenState::is_returned_now, now};
         out.emplace_back(name, broken.where);
     }
@@ -220,14 +215,8 @@ std::vector<std::string> OrderedMachines::troubles(const Seen& seen, const std::
             last->why + ") and " +
             (has_others ? "is trying the other racks first" : "has no other rack to try: see the autoscaler's log"));
     }
-    for (const std::string& name : unreturned(datacentre)) {
-        if (is_given_back(name)) continue;
-        if (seen.force_removed.contains(name))
-            out.push_back("has not released " + name +
-                          ", which never joined and may be the machine of a force-removed node: release it yourself");
-        else
-            left.push_back(name);
-    }
+    for (const std::string& name : unreturned(datacentre))
+        if (!is_given_back(name)) left.push_back(name);
     if (!left.empty()) out.push_back("has not released machines that never joined: stop " + kit::joined(left));
     return out;
 }

@@ -61,8 +61,7 @@ public:
     /// Stops tracking requested machines whose nodes have appeared or are overdue. Returns a message per overdue one.
     std::vector<std::string> look(const Seen& seen, std::int64_t now);
     /// Returns the machines whose nodes never appeared and that are due to be released, and marks them as being
-    /// released. A machine is kept while another autoscaler is still waiting for it, and if it may be that of a
-    /// force-removed node.
+    /// released. A machine is kept while another autoscaler is still waiting for it. Call this after look().
     std::vector<std::pair<std::string, Place>> to_return(const Seen& seen, std::int64_t now);
     /// Makes a machine that is waiting to join due to be released. Its node is not added from now on.
     void give_back(const std::string& node, const Place& where, std::int64_t now);

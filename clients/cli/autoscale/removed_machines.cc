@@ -112,10 +112,8 @@ std::set<std::string> RemovedMachines::reserved_names() const {
 }
 
 std::set<std::string> RemovedMachines::kept_names(const Seen& seen) const {
-    std::set<std::string> out;
+    std::set<std::string> out = seen.force_removed;
     for (const auto& [name, kept] : record_.kept) out.insert(name);
-    for (const auto& [name, ago] : seen.force_removed)
-        if (ago < kept_for_s) out.insert(name);
     return out;
 }
 
@@ -124,10 +122,16 @@ std::vector<std::string> RemovedMachines::troubles(const Seen& seen, const std::
     for (const auto& [name, release] : releases_)
         if (release.has_failed() && lies_in(release.where, datacentre))
             out.push_back("could not release the machine of " + name + " and will try again: see the autoscaler's log");
+    std::set<std::string> left_to_operator;
     for (const auto& [name, kept] : record_.kept)
-        if (kept.is_reported && lies_in(kept.where, datacentre))
-            out.push_back("has not released " + name +
-                          ", which is down and may have been force-removed: release its machine yourself");
+        if (kept.is_reported && lies_in(kept.where, datacentre)) left_to_operator.insert(name);
+    for (const thrift::NodeStanding& node : seen.nodes)
+        if (is_former_member(node) && is_in(node, datacentre) && seen.force_removed.contains(node.name) &&
+            !is_in_use(seen, node.name))
+            left_to_operator.insert(node.name);
+    for (const std::string& name : left_to_operator)
+        out.push_back("has not released " + name +
+                      ", because its disks may hold data of a force-removed node: release the machine yourself");
     for (const auto& [name, where] : record_.unreleased)
         if (seen.attended.contains(name) && lies_in(where, datacentre))
             out.push_back("keeps the machine of " + name +

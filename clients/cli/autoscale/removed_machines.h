@@ -52,7 +52,7 @@ public:
     bool is_being_removed(const std::string& node) const { return record_.removals.contains(node); }
     /// Returns the names of machines that may still exist, and so must not be given to new machines.
     std::set<std::string> reserved_names() const;
-    /// Returns the names of the machines that were left to the operator during the last 24 hours.
+    /// Returns the names that must not be requested, even if another autoscaler has requested them.
     std::set<std::string> kept_names(const Seen& seen) const;
     /// Describes the data centre's machines that cannot be released, in the manner of OrderedMachines::troubles().
     std::vector<std::string> troubles(const Seen& seen, const std::string& datacentre) const;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -37,9 +36,9 @@ struct Seen {
     bool is_paused = false;      ///< An operator has paused the rebalancing.
     std::string responder = {};  ///< The name of the responding node.
     Claims others = {};          ///< The claims of all other autoscalers.
-    /// The seconds since the nodes of these machines were force-removed. Only the operator may release such a machine,
-    /// because its disk may hold the last copy of some writes.
-    std::map<std::string, std::int64_t> force_removed = {};
+    /// The machines of which a node was ever force-removed. The autoscaler neither requests nor releases a machine of
+    /// such a name, because its disks may hold the last copy of some writes, even if a new node has run on it since.
+    std::set<std::string> force_removed = {};
 };
 
 /// Whether a program other than the one that has asked for this status is connected to the node's admin port. A backup

@@ -351,11 +351,8 @@ TEST_F(AutoscaledRingTest, EveryMemberRemembersAForcedRemovalAfterARestart) {
     force_remove_node_4();
     cluster_.run(seconds(60));
     for (std::uint32_t node = 1; node <= 3; ++node) cluster_.at(node).restart();
-    for (std::uint32_t node = 1; node <= 3; ++node) {
-        const auto removed = claim("a", {}, node).force_removed;
-        ASSERT_EQ(removed.size(), 1u) << node;
-        EXPECT_GE(removed.at("node-4"), seconds(60));
-    }
+    for (std::uint32_t node = 1; node <= 3; ++node)
+        EXPECT_EQ(claim("a", {}, node).force_removed, std::set<std::string>{"node-4"}) << node;
 }
 
 TEST_F(AutoscaledRingTest, ADamagedListOfForcedRemovalsIsRestoredByTheOtherMembers) {

@@ -66,20 +66,20 @@ TEST(AutoscaleReleases, ReusesANameOnlyAfterItsRemoveCommandHasSucceeded) {
     }
 }
 
-TEST(AutoscaleReleases, TheNameOfANodeThatSomebodyElseHasForceRemovedRestsForADay) {
-    for (const std::int64_t hours : {23, 25}) {
+TEST(AutoscaleReleases, TheNameOfAForceRemovedNodeIsNeverRequested) {
+    for (const bool is_requested_by_another : {false, true}) {
         East east(3);
-        east.seen.force_removed["east-4"] = hours * 3600;
+        east.seen.force_removed = {"east-4"};
+        if (is_requested_by_another) east.seen.others.requested = {"east-4"};
         east.set_advice("short", 3, 4);
         const std::vector<Step> steps = Autoscale({.most = 5, .adds = true, .returns = true}).next(east.seen, 60);
         ASSERT_EQ(steps.size(), 1u) << sentences(steps);
-        EXPECT_EQ(steps[0].nodes.at(0), hours < 24 ? "east-5" : "east-4");
+        EXPECT_EQ(steps[0].nodes.at(0), "east-5");
     }
 }
 
 TEST(AutoscaleReleases, AMachineThatNeverJoinsIsKeptIfItMayBeThatOfAForceRemovedNode) {
     East east(3);
-    east.seen.force_removed["east-4"] = 90 * 24 * 3600;
     east.set_advice("short", 3, 4);
     Autoscale scale({.most = 9, .adds = true, .returns = true});
     std::set<std::string> released;
@@ -90,13 +90,10 @@ TEST(AutoscaleReleases, AMachineThatNeverJoinsIsKeptIfItMayBeThatOfAForceRemoved
             released.insert(step.nodes.at(0));
             scale.returned(step.nodes.at(0), true, now);
         }
+        east.seen.force_removed = {"east-4"};  // The first poll lacked this name, which has thus been requested.
     }
     EXPECT_TRUE(released.contains("east-5"));
     EXPECT_FALSE(released.contains("east-4"));
-    EXPECT_NE(scale.troubles(east.seen, 3 * 3600).at("east").find("has not released east-4"), std::string::npos);
-    east.set_advice("steady", 3, 3);
-    (void)scale.next(east.seen, 25 * 3600);
-    EXPECT_EQ(scale.troubles(east.seen, 25 * 3600)["east"].find("east-4"), std::string::npos);
 }
 
 TEST(AutoscaleReleases, AForceRemovedNodeThatRunsAgainIsNotReleasedWithOrWithoutItsData) {
@@ -110,27 +107,31 @@ TEST(AutoscaleReleases, AForceRemovedNodeThatRunsAgainIsNotReleasedWithOrWithout
         east.seen.moves = true;
         (void)scale.next(east.seen, 0);  // The polled node has not received the record yet.
         east.seen.moves = false;
-        east.seen.force_removed["east-4"] = 90 * 24 * 3600;
+        east.seen.force_removed = {"east-4"};
         for (std::int64_t now = 15; now < 7200; now += 15) ASSERT_EQ(sentences(scale.next(east.seen, now)), "");
-        EXPECT_EQ(scale.troubles(east.seen, 7200)["east"].contains("does not need east-4"), !has_data);
+        EXPECT_TRUE(scale.troubles(east.seen, 7200)["east"].contains(has_data ? "has not released east-4"
+                                                                              : "does not need east-4"));
     }
 }
 
-TEST(AutoscaleReleases, AForceRemovedNodeThatHasBeenRebuiltIsTreatedLikeAnyOther) {
-    for (const bool dies_again : {false, true}) {
+TEST(AutoscaleReleases, AMachineIsKeptAfterANewNodeHasJoinedAndLeftUnderAForceRemovedName) {
+    for (const bool is_own_removal : {false, true}) {
         East east(4);
+        east.seen.force_removed = {"east-4"};
+        east.set_advice("steady", 4, 4);
         Autoscale scale({.most = 5, .adds = true, .returns = true});
-        scale.gave_up("east-4", 0);
-        (void)scale.next(east.seen, 3600);
-        if (dies_again) east.seen.nodes[3].state = "down";
-        (void)scale.next(east.seen, 3615);
+        (void)scale.next(east.seen, 0);
+        EXPECT_TRUE(scale.troubles(east.seen, 0).empty());
+        if (is_own_removal) scale.leaves("east-4");
         east.seen.nodes[3].member = false;
-        east.seen.nodes[3].epoch = 1;
-        east.seen.epoch = 2;
-        if (dies_again) east.seen.force_removed["east-4"] = 5;
+        east.seen.nodes[3].epoch = east.seen.epoch = 2;
         east.set_advice("steady", 3, 3);
-        EXPECT_EQ(sentences(scale.next(east.seen, 3630)), dies_again ? "" : "east-4 has left the cluster\n");
-        EXPECT_FALSE(scale.memory().removed.kept.contains("east-4"));
+        for (std::int64_t now = 15; now < 3 * 24 * 3600; now += 600) {
+            ASSERT_EQ(sentences(scale.next(east.seen, now)), "");
+            ASSERT_TRUE(scale.troubles(east.seen, now)["east"].contains("has not released east-4"));
+        }
+        east.seen.nodes[3].state = "down";
+        EXPECT_TRUE(scale.troubles(east.seen, 3 * 24 * 3600).empty());
     }
 }
 

@@ -154,7 +154,7 @@ std::vector<Message> one_of_each() {
         feed::WatchRequest{Ref{20}, TableId{3}, 4},
         feed::WatchResponse{Ref{20}, TableId{3}, 4, true},
         feed::WriteNotice{TableId{3}, {4, 5}, true},
-        server::MachineRecords{{{"east-4", Epoch{7}, WallTime{8}, true}}},
+        server::ForceRemovedMachines{{"east-4", "west-12"}},
     };
 }
 
