@@ -33,13 +33,9 @@ std::bitset<128> signs_of(std::string_view text) {
 
 /// Whether the first fields of two rows look like values of one column, such as two IDs, dates or e-mail addresses.
 /// Mere words do not, because the rest of a text looks the same.
-bool are_alike(std::string_view one, std::string_view other) {
-    const auto signs = signs_of(one);
-    return signs == signs_of(other) && (signs & ~signs_of(" ")).any();
-}
-
 bool begin_alike(const CsvRow& one, const CsvRow& other) {
-    return are_alike(one.fields().front(), other.fields().front());
+    const auto signs = signs_of(one.fields().front());
+    return signs == signs_of(other.fields().front()) && (signs & ~signs_of(" ")).any();
 }
 
 }  // namespace
@@ -191,32 +187,31 @@ std::optional<std::size_t> CsvSplitter::rest_if_damaged(const CsvRow& short_row,
     return whole_rows_ + following >= lone_row_distance ? std::optional(own_rest) : std::nullopt;
 }
 
+/// Returns the next row with any content. Returns nothing if there is none nearby, or if it is a plain row with this
+/// many fields, which needs no parsing.
+std::optional<CsvRow> CsvSplitter::next_row_unless_plain(std::size_t fields) {
+    for (std::size_t at = 0; at < broken_row_bytes_max;) {
+        const std::string_view line = lines_.peek_line(at);
+        if (line.empty() || is_plain_row(line, fields)) break;
+        Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
+        if (!next.row.is_complete() || !is_blank(next)) return std::move(next.row);
+        at += next.bytes;
+    }
+    return std::nullopt;
+}
+
 /// Call this after taking `row`. A line break in its unquoted last field would leave a next line that is not a whole
 /// row. That line is a row of its own, however, if it has several fields and begins as `row` does.
 bool CsvSplitter::may_continue(const CsvRow& row) {
     if (row.ends_in_quotes() || columns_ < 2 || row.fields().size() > columns_) return false;
-    for (std::size_t at = 0; at < broken_row_bytes_max;) {
-        const std::string_view line = lines_.peek_line(at);
-        if (line.empty() || is_plain_row(line, columns_)) break;
-        const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
-        if (!next.row.is_complete() || !is_blank(next))
-            return !fits(next.row) && (next.row.fields().size() == 1 || !begin_alike(row, next.row));
-        at += next.bytes;
-    }
-    return false;
+    const auto next = next_row_unless_plain(columns_);
+    return next && !fits(*next) && (next->fields().size() == 1 || !begin_alike(row, *next));
 }
 
 /// Whether the next row with any content has more or fewer fields than the header.
 bool CsvSplitter::precedes_irregular_row() {
-    for (std::size_t at = 0; at < broken_row_bytes_max;) {
-        if (is_plain_row(lines_.peek_line(at), header_width_)) break;
-        const Span next = has_escapes() ? parse_with_escapes(at) : parse(at, Escapes::none);
-        if (next.bytes == 0) break;
-        if (!next.row.is_complete()) return true;
-        if (!is_blank(next)) return next.row.fields().size() != header_width_ && !is_header_(next.row.fields());
-        at += next.bytes;
-    }
-    return false;
+    const auto next = next_row_unless_plain(header_width_);
+    return next && (!next->is_complete() || (next->fields().size() != header_width_ && !is_header_(next->fields())));
 }
 
 /// Call this after taking `row`. Returns whether a line break in an unquoted field could have produced it.
@@ -235,17 +230,14 @@ bool CsvSplitter::is_near_irregular_row(const CsvRow& row) {
 /// Call this after taking `row`. It refuses the row if it is probably incomplete, and marks it if it may be.
 void CsvSplitter::judge_completeness(const CsvRow& row, Piece& out) {
     // A line break in an unquoted first field leaves a line of one field, and a rest that has all columns.
-    const bool may_be_rest =
-        follows_fragment_ && fits(row) && !row.begins_in_quotes() && !are_alike(whole_beginning_, row.fields().front());
+    const bool may_be_rest = follows_fragment_ && fits(row) && !row.begins_in_quotes();
     const std::size_t padded_rest = rest_of_padded_row(row);
     out.may_be_cut = may_be_rest || padded_rest > 0 || lines_.offset() <= listed_end_;
     if (columns_ == 0) first_name_ = row.fields().front();
-    if (row.fields().front() == first_name_) {
+    if (row.fields().front() == first_name_)
         whole_width_ = 0;  // A header may have surplus delimiters that its rows lack.
-    } else if (fits(row) && !out.may_be_cut) {
+    else if (fits(row) && !out.may_be_cut)
         whole_width_ = row.fields().size();
-        whole_beginning_ = row.fields().front();
-    }
     if (accepts_short_rows_) {
         follows_fragment_ = false;
         listed_end_ = std::max(listed_end_, lines_.offset() + padded_rest);
@@ -314,7 +306,6 @@ std::optional<std::string> CsvSplitter::expect_columns(std::size_t count, std::s
     for (std::size_t at = 0; at < sample_bytes && lines_.ahead(at + 1).size() > at; ++rows) {
         const Span span = interpret(at);
         at += span.row.is_complete() ? span.bytes : span.first_line_bytes;
-        if (fits(span.row)) whole_beginning_ = span.row.fields().front();
     }
     // A few such rows may just be damaged, and are refused one by one.
     if (escaped_rows_ * 10 <= rows) return std::nullopt;

@@ -77,6 +77,7 @@ private:
     std::optional<Joined> join_padded(const CsvRow& beginning, std::size_t at);
     std::size_t rest_of_padded_row(const CsvRow& beginning);
     std::optional<std::size_t> rest_if_damaged(const CsvRow& short_row, std::size_t at);
+    std::optional<CsvRow> next_row_unless_plain(std::size_t fields);
     bool may_continue(const CsvRow& row);
     bool precedes_irregular_row();
     bool is_near_irregular_row(const CsvRow& row);
@@ -101,7 +102,6 @@ private:
     bool met_short_row_ = false;
     bool follows_fragment_ = false;  ///< The previous line may be the beginning of a split row.
     std::string first_name_;         ///< The first field of the header, which recurs if files are concatenated.
-    std::string whole_beginning_;    ///< The first field of a recent whole row.
     std::size_t whole_width_ = 0;    ///< The number of fields in the last whole row, including surplus ones.
     std::size_t whole_rows_ = 0;     ///< Counts the rows since the last short one.
 };

@@ -287,14 +287,15 @@ TEST(DamagedInput, ACsvRowWithALineBreakInItsLastFieldIsListedOrWithStrictRefuse
                                "a\n \nb",    "green\ntea, hot",  "a\nb, c, d, e",    "a\n\"b, c, d\""};
         DamagedFile file{"id,n,text\n", {}};
         std::set<std::uint64_t> cut_lines, listed;
-        bool follows_damage = false;
+        bool follows_damage = false, follows_lone_field = false;
         for (std::uint64_t rows = 1 + chance() % 200; rows > 0; --rows) {
             const bool is_damaged = chance() % 10 == 0;
-            if (is_damaged) cut_lines.insert(file.line());
+            if (is_damaged || follows_lone_field) cut_lines.insert(file.line());
             const std::string key = std::to_string(rows), text = is_damaged ? one_of(chance, texts) : "tea";
             // The row below a damaged one could be its rest, so the reader may refuse it too.
             file.add({key, text, is_damaged || follows_damage}, key + ",7," + text);
             follows_damage = is_damaged;
+            follows_lone_field = is_damaged && !text.contains(',');
             file.text += "\n";
         }
         SCOPED_TRACE("seed " + std::to_string(seed) + ":\n" + file.text);
@@ -328,8 +329,12 @@ DamagedFile file_with_split_fields(std::mt19937& chance, const std::string& endi
         std::vector<std::string> fields(columns, "tea");
         fields[0] = has_ids ? std::to_string(row) : word(row);
         const bool is_damaged = (!ending.empty() || file.may_damage_next()) && chance() % 10 == 0;
-        if (is_damaged)
-            fields[chance() % columns] += one_of(chance, std::array{"\n", "\n\n", "\nor\n"}) + ("x" + word(row));
+        if (is_damaged) {
+            const std::size_t field = chance() % columns;
+            // The rest of a split ID looks like a whole row.
+            const std::string rest = field == 0 && has_ids ? "7" : "x" + word(row);
+            fields[field] += one_of(chance, std::array{"\n", "\n\n", "\nor\n"}) + rest;
+        }
         std::string text = fields[0];
         for (std::size_t i = 1; i < columns; ++i) text += "," + fields[i];
         file.add({fields[0], fields[1], is_damaged}, text + ending);
