@@ -1,9 +1,11 @@
 """Tests the first line and the exit code of `ashlar status`, while all nodes are up and while some are down."""
 
 import re
+import socket
+import threading
 
 from cluster import WholeCluster
-from harness import Cli, wait_until
+from harness import PATIENCE_S, Cli, wait_until
 
 
 class HealthSummary(WholeCluster):
@@ -22,6 +24,23 @@ class HealthSummary(WholeCluster):
                     said = wait_until("a node that runs, and ends the connection", lambda words=words, road=road: self.told(
                         words, node[road] + " accepts connections but does not speak"))
                     self.assertIn(setting, said)
+
+    def test_a_node_that_dies_during_a_request_is_not_taken_for_a_peer_port(self):
+        def die(port):
+            """A process that is being killed loses its connections first, and its port a moment later."""
+            for is_last in (False, True):
+                with port.accept()[0] as connection:
+                    connection.recv(4096)
+                    if is_last:
+                        port.close()
+
+        with socket.create_server(("127.0.0.1", 0)) as port:
+            port.settimeout(PATIENCE_S)
+            node = threading.Thread(target=die, args=(port,))
+            node.start()
+            said = self.told(["table", "create", "t", "--admin", "127.0.0.1:%d" % port.getsockname()[1]], "127.0.0.1")
+            node.join()
+        self.assertNotIn("peer port", said)
 
     def told(self, words, sentence):
         """Returns the command's standard error if it contains the sentence."""

@@ -152,7 +152,9 @@ Failure ConnectionBase::explain(const Fault& fault) const {
         out.sentence += ". Check that ashlard is running, or give other addresses with " + route_.flag;
     if (fault.kind == Kind::unknown_call && probe(fault.node, !is_admin_).value_or(Kind::refused) == Kind::refused)
         out.sentence = fault.node.text() + other_port(is_admin_);
-    if (fault.kind == Kind::lost && probe(fault.node, is_admin_) == Kind::lost)
+    // A node that is being killed can accept one more connection, which is then lost as its port closes.
+    const auto drops_connection = [&] { return probe(fault.node, is_admin_) == Kind::lost; };
+    if (fault.kind == Kind::lost && drops_connection() && drops_connection())
         out.sentence = fault.node.text() + no_port(is_admin_);
     return out;
 }
