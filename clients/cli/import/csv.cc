@@ -49,6 +49,7 @@ std::optional<std::string> CsvRows::find_header() {
         csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0, has_short_rows);
     if (!layout.flaw.empty()) return layout.flaw;
     splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes);
+    skips_blanks_ = layout.blanks_between;
     if (has_short_rows) splitter_->accept_short_rows();
     if (columns_.doubtful == CsvColumns::Doubtful::refused)
         splitter_->doubt_irregular_rows([this](const auto& fields) { return is_header(fields); });
@@ -113,19 +114,19 @@ std::optional<std::string> CsvRows::take_names(const std::vector<std::string>& n
 
 std::string CsvRows::remark() const {
     std::string out;
+    const auto add = [&out](const std::string& text) { out += (out.empty() ? "" : "; ") + text; };
+    const auto mention = [&add](const Reason& rows, const std::string& what) {
+        if (rows.count > 0)
+            add(what + ": " + std::to_string(rows.count) + ", the first on line " + std::to_string(rows.lines.front()));
+    };
     const std::string& key = names_[key_at_];
     if (!key_chosen_)
-        out = "the first column was used as the key: " + (key.empty() ? "(unnamed)" : escape(key)) +
-              " (use --key-column to choose another)";
-    if (header_line_ > 1) {
-        out += (out.empty() ? "" : "; ") + std::string("the header was read from line ") +
-               std::to_string(header_line_) + " (use --header-line to choose another)";
-    }
-    const auto mention = [&out](const Reason& rows, const char* what) {
-        if (rows.count == 0) return;
-        out += (out.empty() ? "" : "; ") + std::string(what) + ": " + std::to_string(rows.count) +
-               ", the first on line " + std::to_string(rows.lines.front());
-    };
+        add("the first column was used as the key: " + (key.empty() ? "(unnamed)" : escape(key)) +
+            " (use --key-column to choose another)");
+    if (header_line_ > 1)
+        add("the header was read from line " + std::to_string(header_line_) + " (use --header-line to choose another)");
+    if (skips_blanks_) add("spaces after a delimiter were skipped, because the header has them too");
+    mention(joined_rows_, "rows that stray quotes may have joined, because each of their lines looks like a row");
     mention(repeated_headers_, "repetitions of the header that were skipped");
     if (splitter_->has_escapes())
         mention(with_backslashes_,
@@ -136,9 +137,7 @@ std::string CsvRows::remark() const {
     for (std::size_t i = 0; i < names_.size(); ++i)
         if (i != key_at_ && i != *value_at_ && i != expires_at_ && std::ranges::count(more_keys_at_, i) == 0)
             others += (others.empty() ? "" : ", ") + escape(names_[i]);
-    if (!others.empty())
-        out +=
-            (out.empty() ? "" : "; ") + std::string("columns other than the key and value were not stored: ") + others;
+    if (!others.empty()) add("columns other than the key and value were not stored: " + others);
     return out;
 }
 
@@ -146,7 +145,7 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     const auto beyond = fields.begin() + static_cast<std::ptrdiff_t>(std::min(fields.size(), names_.size()));
     const bool more = std::any_of(beyond, fields.end(), [](const std::string& field) { return !field.empty(); });
     if (fields.size() < names_.size() || more) {
-        const char* option = more || fields.size() == 1 ? "--header-line" : "--allow-short-rows";
+        const char* option = more ? "--header-line" : "--allow-short-rows and --header-line";
         return refuse("row with a different number of fields than the header",
                       std::to_string(fields.size()) + " instead of " + std::to_string(names_.size()) +
                           " as in the header on line " + std::to_string(header_line_) + "; see " + option);
@@ -201,6 +200,7 @@ Found CsvRows::next() {
     if (out.kind == Found::Kind::record) {
         const auto has_backslash = [](const std::string& field) { return field.find('\\') != std::string::npos; };
         if (std::ranges::any_of(piece->fields, has_backslash)) with_backslashes_.add(piece->line);
+        if (piece->may_be_several) joined_rows_.add(piece->line);
         out.is_short = piece->omits_empty_fields;
         out.may_be_cut = piece->may_be_cut;
     }

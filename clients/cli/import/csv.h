@@ -50,7 +50,8 @@ private:
     std::vector<std::size_t> more_keys_at_;
     std::optional<std::size_t> value_at_, expires_at_;
     std::optional<CsvSplitter> splitter_;
-    Reason with_backslashes_, repeated_headers_;
+    Reason with_backslashes_, repeated_headers_, joined_rows_;
+    bool skips_blanks_ = false;
     bool key_chosen_ = false;  ///< by the user, or by its name
 };
 

@@ -279,6 +279,17 @@ bool CsvSplitter::may_have_swallowed_rows(const Span& span) {
     return false;
 }
 
+/// Whether the row has several lines, each of which would be a whole row if quotes meant nothing.
+bool CsvSplitter::has_lines_like_rows(const Span& span) {
+    if (columns_ < 2 || span.bytes == span.first_line_bytes) return false;
+    for (std::size_t at = 0; at < span.bytes;) {
+        const std::string_view line = lines_.peek_line(at);
+        if (std::cmp_not_equal(std::ranges::count(line, delimiter_) + 1, span.row.fields().size())) return false;
+        at += line.size();
+    }
+    return true;
+}
+
 /// Call this after the first line of a broken row. Returns the size of the following lines that may belong to that row:
 /// those up to a closing quote that has no opening one, and then those that do not look like the other rows.
 std::size_t CsvSplitter::rest_of_broken_row() {
@@ -337,6 +348,7 @@ std::optional<CsvSplitter::Piece> CsvSplitter::take_row() {
         out.refusal = line.too_long ? too_long() : Refusal{"row with broken quotes", detail};
         return out;
     }
+    out.may_be_several = has_lines_like_rows(span);
     lines_.take(span.bytes);
     out.refusal = span.bytes > lines_.line_bytes_max() ? too_long() : span.refusal;
     if (columns_ == 0 && span.row.has_unquoted_return())

@@ -24,6 +24,7 @@ public:
         std::optional<Refusal> refusal = {};
         bool omits_empty_fields = false;  ///< The row is short, and nothing suggests that it is damaged.
         bool may_be_cut = false;          ///< The row may be a part of one that a line break has split.
+        bool may_be_several = false;      ///< The row is valid, but two stray quotes may have joined its lines.
     };
 
     /// Says whether a row repeats the header.
@@ -84,6 +85,7 @@ private:
     void judge_completeness(const CsvRow& row, Piece& out);
     bool fits(const CsvRow& row) const;
     bool may_have_swallowed_rows(const Span& span);
+    bool has_lines_like_rows(const Span& span);
     std::size_t rest_of_broken_row();
     std::optional<Piece> take_row();
 

@@ -276,4 +276,21 @@ std::size_t enclosed_bytes(Lines& lines, const JsonPlace& place) {
     return 0;
 }
 
+bool begins_within_record(Lines& lines, const JsonPlace& place) {
+    std::string_view rest = json_trimmed(lines.peek_line(0, list_bytes_max));
+    for (char before = ','; !rest.empty(); rest = json_trimmed(rest)) {
+        const char sign = rest.front();
+        if (sign == '}' || sign == ':' || (sign == ']' && !place.in_array)) return true;
+        std::size_t bytes = 1;
+        if (!is_among(sign, ",]")) {
+            JsonScan value;
+            bytes = value.consume(rest);
+            if (before != ',' || value.state() != JsonScan::State::done) return false;
+        }
+        rest.remove_prefix(bytes);
+        before = sign;
+    }
+    return false;
+}
+
 }  // namespace ashlar::cli::import

@@ -44,6 +44,10 @@ JsonDoubt skip_damaged_json(Lines& lines, const JsonPlace& place);
 /// closing bracket after them shows that they are nested in something else, and otherwise 0.
 std::size_t enclosed_bytes(Lines& lines, const JsonPlace& place);
 
+/// Whether the values at the current position are followed on their line by something that shows them to be nested in a
+/// record that has lost its beginning.
+bool begins_within_record(Lines& lines, const JsonPlace& place);
+
 /// Removes the white space at both ends.
 std::string_view json_trimmed(std::string_view text);
 

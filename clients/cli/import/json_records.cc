@@ -19,6 +19,12 @@ bool is_gap(char c) {
     return c == ' ' || c == '\t' || c == '\r';
 }
 
+/// Returns the indentation of a value's last line, or 0 if the value is on one line.
+std::size_t closing_indent(std::string_view value) {
+    const std::size_t line_at = value.rfind('\n') + 1;
+    return line_at == 0 ? 0 : value.substr(line_at).find_first_not_of(" \t");
+}
+
 }  // namespace
 
 void JsonRecords::begin_line() {
@@ -31,6 +37,7 @@ void JsonRecords::begin_line() {
 bool JsonRecords::opens_array() {
     const std::string_view line = json_trimmed(lines_.peek_line(0, gap_most));
     is_from_cqlsh_ = is_from_cqlsh_ || line == cqlsh_heading;
+    if (!place_.shares_line && begins_within_record(lines_, place_)) return false;
     if (!begun_) return true;
     if (awaits_bracket_ && !(is_first_on_line_ && place_.indent == 0)) return false;
     const std::string_view inside = json_trimmed(line.substr(1));
@@ -137,14 +144,20 @@ Found JsonRecords::refuse_damaged(const JsonExtent& extent) {
     return out;
 }
 
-/// Whether the intact value that comes next may be part of an earlier damaged record.
-bool JsonRecords::is_doubtful() {
+/// Whether the intact value of `bytes` bytes that comes next may be part of a damaged record.
+bool JsonRecords::is_doubtful(std::size_t bytes) {
+    if (!place_.shares_line && !json_trimmed(lines_.peek_line(bytes, gap_most)).empty() &&
+        begins_within_record(lines_, place_))
+        doubt_.line = lines_.number();
     if (lines_.number() == doubt_.line || lines_.offset() < doubt_.end_offset || place_.indent > doubt_.indent)
         return true;
-    // Without indentation, only the text after an object can show that it is nested.
-    const std::size_t bytes = follows_damage_ ? enclosed_bytes(lines_, place_) : 0;
-    doubt_.end_offset = lines_.offset() + bytes;
-    follows_damage_ = bytes != 0;
+    // Only the text after an object can show that it is nested. Looking ahead is worthwhile after a damaged record, and
+    // if the object ends further to the right than the records do.
+    const std::size_t usual_indent = closing_indent_.value_or(place_.in_array ? place_.indent : 0);
+    const bool is_suspect = follows_damage_ || closing_indent(lines_.ahead().substr(0, bytes)) > usual_indent;
+    const std::size_t enclosed = is_suspect ? enclosed_bytes(lines_, place_) : 0;
+    doubt_.end_offset = lines_.offset() + enclosed;
+    follows_damage_ = enclosed != 0;
     return follows_damage_;
 }
 
@@ -155,14 +168,17 @@ Found JsonRecords::read_value() {
     const bool is_whole = extent.is_complete && !ends_too_early(lines_, extent.bytes, place_);
     is_among_objects_ = is_among_objects_ || (awaits_bracket_ && lines_.ahead().front() == '{');
     is_cut_ = is_cut_ || (is_among_objects_ && !extent.is_complete && ends_within_object());
-    Found out = !is_whole       ? refuse_damaged(extent)
-                : is_doubtful() ? refuse("object that may be part of an earlier malformed record")
-                                : record_in(lines_.ahead().substr(0, extent.bytes));
+    Found out = !is_whole                   ? refuse_damaged(extent)
+                : is_doubtful(extent.bytes) ? refuse("object that may be part of an earlier malformed record")
+                                            : record_in(lines_.ahead().substr(0, extent.bytes));
     place_.shares_line = true;
     is_first_on_line_ = false;
     if (!is_whole) return out;
+    if (out.kind == Found::Kind::record) {
+        doubt_ = {};
+        closing_indent_ = closing_indent(lines_.ahead().substr(0, extent.bytes));
+    }
     lines_.take(extent.bytes);
-    if (out.kind == Found::Kind::record) doubt_ = {};
     place_.met_long_record = place_.met_long_record || (out.kind == Found::Kind::record && lines_.number() > line);
     skip_line_end();
     return out;

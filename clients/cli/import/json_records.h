@@ -4,6 +4,7 @@
 // A malformed object is refused, and json_damage.h decides where reading continues.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 
@@ -29,7 +30,7 @@ private:
     /// Reads one JSON value, and returns its record or the reason for refusing it.
     Found read_value();
     bool ends_within_object();
-    bool is_doubtful();
+    bool is_doubtful(std::size_t bytes);
     Found refuse_damaged(const JsonExtent& extent);
     Found record_in(std::string_view text);
     void skip_line_end();
@@ -41,7 +42,8 @@ private:
     std::set<std::string> unused_;  ///< The names of ignored members, possibly truncated.
     JsonPlace place_;
     JsonDoubt doubt_;
-    bool follows_damage_ = false;  ///< Since the last damaged record, every value has been doubtful.
+    std::optional<std::size_t> closing_indent_;  ///< The indentation of the last line of the previous record.
+    bool follows_damage_ = false;                ///< Since the last damaged record, every value has been doubtful.
     bool is_first_on_line_ = true;
     bool begun_ = false;
     bool awaits_bracket_ = false;    ///< An array is open, and no damaged record can have hidden its end.

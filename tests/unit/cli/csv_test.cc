@@ -39,6 +39,21 @@ TEST(Csv, CutsRowsAsRfc4180Has) {
     EXPECT_EQ(two.fields(), (Fields{"two\r\nlines", "x"}));
 }
 
+TEST(Csv, TheReportMentionsWhatMayNotBeMeantAsItWasRead) {
+    const auto remark_on = [](const std::string& text) {
+        Lines lines(text_source(text), 4096);
+        CsvRows reader(lines, {.key = "id", .value = "id"});
+        EXPECT_EQ(reader.open(), std::nullopt);
+        (void)all_found(reader);
+        return reader.remark();
+    };
+    EXPECT_EQ(
+        remark_on("id,item,n\n1,\"Best pipe,1\n2,nut,2\n3,pipe 5\",3\n4,x,4\n"),
+        "rows that stray quotes may have joined, because each of their lines looks like a row: 1, the first on line 2");
+    EXPECT_EQ(remark_on("id,item,n\n1,\"Best pipe,\nreally\",3\n4,x,4\n"), "");
+    EXPECT_EQ(remark_on("id, n\n1,   12\n"), "spaces after a delimiter were skipped, because the header has them too");
+}
+
 TEST(Csv, OnlyAQuoteThatBeginsAFieldOpensOne) {
     EXPECT_EQ(cut("5,5\" nail,1"), (Fields{"5", "5\" nail", "1"}));
     EXPECT_EQ(read_csv("id,item\n1,5\" nail\n2,say \"\"hi\"\"\n3,x\n", {"id", "item"}),

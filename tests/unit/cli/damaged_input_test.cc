@@ -163,6 +163,36 @@ TEST(DamagedInput, EveryJsonRecordIsReadExactlyOrRefusedWithItsLine) {
     }
 }
 
+TEST(DamagedInput, NoNestedObjectIsStoredIfItsRecordHasLostItsBeginning) {
+    const JsonLayout layouts[] = {
+        {"lines", "", "\n", "\n"},
+        {"an array of lines", "[\n", ",\n", "\n]\n", -1, 0, false, false},
+        {"indented objects", "", "\n", "\n", 2, 0, false, false},
+        {"an indented array", "[\n  ", ",\n  ", "\n]\n", 2, 2, false, false},
+    };
+    for (const JsonLayout& layout : layouts) {
+        for (unsigned seed = 0; seed < damaged_input_seeds && !HasFailure(); ++seed) {
+            std::mt19937 chance(seed);
+            DamagedFile file{layout.before, {}};
+            for (int i = 0; i < 12; ++i) {
+                const std::string key = "k" + std::to_string(i);
+                const boost::json::value object = random_object(chance, key);
+                const std::string text = spelled_json(object, layout);
+                // A file that begins with a list cannot be told from an array of records.
+                const std::size_t cut = text.find_first_of(i == 0 ? "{" : "{[", 1 + chance() % text.size());
+                const bool is_damaged = file.may_damage_next() && cut != text.npos && chance() % 4 == 0;
+                file.text += i == 0 ? "" : layout.between;
+                file.add({key, boost::json::serialize(object), is_damaged}, text.substr(is_damaged ? cut : 0));
+            }
+            file.text += layout.after;
+            SCOPED_TRACE(std::string(layout.name) + ", seed " + std::to_string(seed) + ":\n" + file.text);
+            Lines lines(text_source(file.text, 200 + chance() % 800), 4096);
+            JsonRecords reader(lines, "id");
+            expect_accounted_for(file, reader, layout.keeps_intact, false);
+        }
+    }
+}
+
 /// Writes a field as RFC 4180 says, as dsbulk does, or as Python's module csv does with an escape character.
 std::string spelled_field(const std::string& text, CsvRow::Escapes escapes) {
     const bool is_quoted = text.find_first_of(escapes == CsvRow::Escapes::everywhere ? ",\n" : ",\n\"") != text.npos;
