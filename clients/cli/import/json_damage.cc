@@ -277,7 +277,7 @@ std::size_t enclosed_bytes(Lines& lines, const JsonPlace& place) {
 }
 
 bool begins_within_record(Lines& lines, const JsonPlace& place) {
-    std::string_view rest = json_trimmed(lines.peek_line(0, list_bytes_max));
+    std::string_view rest = json_trimmed(lines.peek_line(0));
     for (char before = ','; !rest.empty(); rest = json_trimmed(rest)) {
         const char sign = rest.front();
         if (sign == '}' || sign == ':' || (sign == ']' && !place.in_array)) return true;

@@ -152,7 +152,7 @@ bool JsonRecords::is_doubtful(std::size_t bytes) {
     if (lines_.number() == doubt_.line || lines_.offset() < doubt_.end_offset || place_.indent > doubt_.indent)
         return true;
     // Only the text after an object can show that it is nested. Looking ahead is worthwhile after a damaged record, and
-    // if the object ends further to the right than the records do.
+    // if the object ends further to the right than any record so far.
     const std::size_t usual_indent = closing_indent_.value_or(place_.in_array ? place_.indent : 0);
     const bool is_suspect = follows_damage_ || closing_indent(lines_.ahead().substr(0, bytes)) > usual_indent;
     const std::size_t enclosed = is_suspect ? enclosed_bytes(lines_, place_) : 0;
@@ -176,7 +176,7 @@ Found JsonRecords::read_value() {
     if (!is_whole) return out;
     if (out.kind == Found::Kind::record) {
         doubt_ = {};
-        closing_indent_ = closing_indent(lines_.ahead().substr(0, extent.bytes));
+        closing_indent_ = std::max(closing_indent_.value_or(0), closing_indent(lines_.ahead().substr(0, extent.bytes)));
     }
     lines_.take(extent.bytes);
     place_.met_long_record = place_.met_long_record || (out.kind == Found::Kind::record && lines_.number() > line);

@@ -42,7 +42,7 @@ private:
     std::set<std::string> unused_;  ///< The names of ignored members, possibly truncated.
     JsonPlace place_;
     JsonDoubt doubt_;
-    std::optional<std::size_t> closing_indent_;  ///< The indentation of the last line of the previous record.
+    std::optional<std::size_t> closing_indent_;  ///< The deepest indentation of any record's last line.
     bool follows_damage_ = false;                ///< Since the last damaged record, every value has been doubtful.
     bool is_first_on_line_ = true;
     bool begun_ = false;

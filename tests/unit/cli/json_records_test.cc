@@ -1,6 +1,8 @@
 // Tests reading JSON records: the export format, whole objects, objects over several lines, and malformed input.
 #include "import/json_records.h"
 
+#include <algorithm>
+
 #include <gtest/gtest.h>
 
 #include "text_input.h"
@@ -18,6 +20,23 @@ TEST(JsonRecords, ReadsWhatExportWrites) {
     EXPECT_EQ(
         read_json("{\"key\":\"a\",\"value\":\"1\"}\n\n  {\"key_base64\":\"/w==\",\"value_base64\":\"AAE=\"}  \r\n"),
         (Texts{"a=1", std::string("\xff=\0\x01", 4)}));
+}
+
+TEST(JsonRecords, ReadsALargeArrayWhoseRecordsAreIndentedDifferently) {
+    std::string text = "[\n";
+    for (int i = 0; i < 10'000; ++i) text += "  {\"id\": \"a\"},\n  {\n    \"id\": \"b\"\n  },\n";
+    const Texts found = read_json(text + "  {\"id\": \"c\"}\n]\n", "id");
+    ASSERT_EQ(found.size(), 20'001u);
+    EXPECT_EQ(std::ranges::count(found, R"(b={"id":"b"})"), 10'000);
+}
+
+TEST(JsonRecords, RefusesTheObjectsOfALongLineThatHasLostItsBeginning) {
+    std::string text = "{\"id\":\"a\"}\n";
+    for (int i = 0; i < 10'000; ++i) text += R"({"id":"in"},)";
+    const Texts found = read_json(text + "7]}\n{\"id\":\"b\"}\n", "id");
+    EXPECT_EQ(found.front(), R"(a={"id":"a"})");
+    EXPECT_EQ(found.back(), R"(b={"id":"b"})");
+    EXPECT_EQ(std::ranges::count(found, R"(in={"id":"in"})"), 0);
 }
 
 TEST(JsonRecords, ARefusalNamesWhatIsNotJson) {
