@@ -46,6 +46,7 @@ public:
         const bool is_batch = order.call == port::Call::multi_get || order.call == port::Call::multi_put;
         for (const OwnedItem& given : is_batch ? std::span(order.items) : std::span(&order.item, 1)) {
             Item item{given.key, given.context, given.has_context, given.overwrite};
+            note_concurrent_removals(request, item);
             item.at_start = survey(request, item);
             item.was_doubted = doubts_context(asked, item);
             request.items.push_back(std::move(item));
@@ -104,7 +105,8 @@ private:
         bool has_context = false;
         bool overwrites = false;
         Survey at_start = {};
-        bool was_doubted = false;  ///< A node judges the context on arrival, and gossip may remove the doubt later.
+        bool was_doubted = false;    ///< A node judges the context on arrival, and gossip may remove the doubt later.
+        bool meets_removal = false;  ///< A removal of the key has overlapped the request.
         std::set<std::uint64_t> offers = {};  ///< The refs of the messages that offer the write to other nodes.
         std::set<NodeId> coordinators = {};   ///< The nodes that were told to coordinate it.
         std::set<NodeId> leaders = {};        ///< In a serial table, the replicas that were asked to lead.
@@ -134,6 +136,17 @@ private:
     Machine* machine_of(NodeId node) const {
         const auto found = std::ranges::find(world_.machines, node, &Machine::node_id);
         return found == world_.machines.end() ? nullptr : *found;
+    }
+
+    /// Call this for each item of a new request.
+    void note_concurrent_removals(const Request& request, Item& item) {
+        for (Request& other : open_) {
+            for (Item& theirs : other.items) {
+                if (other.table != request.table || theirs.key != item.key) continue;
+                if (other.call == port::Call::remove) item.meets_removal = true;
+                if (request.call == port::Call::remove) theirs.meets_removal = true;
+            }
+        }
     }
 
     Survey survey(const Request& request, const Item& item) const {
@@ -209,6 +222,8 @@ private:
         }
         for (const Placed::Node* node : running)
             if (node->machine->stored_values(request.table, item.key).empty()) return;
+        // A read can find a concurrent removal, although the key has a value when it begins and another when it ends.
+        if (item.meets_removal) return;
         for (Placed::Node* node : running) node->facts.has_value = node->facts.replica_in == 0;
     }
 

@@ -1,4 +1,6 @@
 // Cluster: what goes wrong that only anti-entropy heals: a disk that is gone or goes bad, and months of absence.
+#include <algorithm>
+
 #include "cluster.h"
 #include "kit/text.h"
 
@@ -14,7 +16,12 @@ bool Cluster::may_lose_disk() {
 }
 
 void Cluster::wipe() {
-    if (may_lose_disk()) posts_[unlucky_]->machine->wipe();
+    if (!may_lose_disk()) return;
+    // Members record each other's names once they have a ring. Before that, a restart of the others would leave
+    // nobody who could tell which member the empty node replaces.
+    Machine& machine = *posts_[unlucky_]->machine;
+    const auto with_ring = std::ranges::count_if(posts_, [](const auto& post) { return post->highest.value != 0; });
+    if (with_ring > 1 || machine.agreed().members().size() == 1) machine.wipe();
 }
 
 /// Of two that befall it the first makes the image, the next one behind another start brings it back.
