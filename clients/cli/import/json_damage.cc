@@ -262,18 +262,19 @@ JsonDoubt skip_damaged_json(Lines& lines, const JsonPlace& place) {
     return doubt;
 }
 
-std::size_t enclosed_bytes(Lines& lines, const JsonPlace& place) {
+JsonValues following_values(Lines& lines, const JsonPlace& place) {
+    JsonValues out;
     for (std::size_t at = 0; next_sign(lines, at) != 0;) {
         const JsonExtent value = peek_json_value(lines, at);
         if (!value.is_complete) break;
         at += value.bytes;
         const char after = next_sign(lines, at);
-        const std::size_t end = at++;
+        out.bytes = at++;
         // The array of the records ends with a bracket too, but nothing encloses that one.
-        if (after == ']' && (!place.in_array || is_among(next_sign(lines, at), ",}]\""))) return end;
+        out.are_enclosed = after == ']' && (!place.in_array || is_among(next_sign(lines, at), ",}]\""));
         if (after != ',') break;
     }
-    return 0;
+    return out;
 }
 
 bool begins_within_record(Lines& lines, const JsonPlace& place) {

@@ -40,9 +40,13 @@ struct JsonDoubt {
 /// Consumes the damaged record at the current position, but not its last line break.
 JsonDoubt skip_damaged_json(Lines& lines, const JsonPlace& place);
 
-/// Follows the comma-separated values at the current position, over any number of lines. Returns their size if a
-/// closing bracket after them shows that they are nested in something else, and otherwise 0.
-std::size_t enclosed_bytes(Lines& lines, const JsonPlace& place);
+struct JsonValues {
+    std::size_t bytes = 0;
+    bool are_enclosed = false;  ///< A closing bracket after them shows that they are nested in something else.
+};
+
+/// Follows the comma-separated values at the current position, over any number of lines.
+JsonValues following_values(Lines& lines, const JsonPlace& place);
 
 /// Whether the values at the current position are followed on their line by something that shows them to be nested in a
 /// record that has lost its beginning.

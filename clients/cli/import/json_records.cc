@@ -35,9 +35,9 @@ void JsonRecords::begin_line() {
 
 /// Whether the bracket that comes next encloses records. Files that were concatenated have several such arrays.
 bool JsonRecords::opens_array() {
+    if (!place_.shares_line && begins_within_record(lines_, place_)) return false;
     const std::string_view line = json_trimmed(lines_.peek_line(0, gap_most));
     is_from_cqlsh_ = is_from_cqlsh_ || line == cqlsh_heading;
-    if (!place_.shares_line && begins_within_record(lines_, place_)) return false;
     if (!begun_) return true;
     if (awaits_bracket_ && !(is_first_on_line_ && place_.indent == 0)) return false;
     const std::string_view inside = json_trimmed(line.substr(1));
@@ -53,6 +53,7 @@ bool JsonRecords::skip_between() {
         }
         if (c == '[' && opens_array()) {
             begun_ = awaits_bracket_ = place_.in_array = place_.shares_line = true;
+            unenclosed_end_ = 0;
         } else if (c == ']' && place_.in_array) {
             awaits_bracket_ = is_among_objects_ = false;
         } else if (c != '\n' && c != ',' && !is_gap(c)) {
@@ -125,6 +126,7 @@ bool JsonRecords::ends_within_object() {
 Found JsonRecords::refuse_damaged(const JsonExtent& extent) {
     const std::uint64_t line = lines_.number();
     follows_damage_ = true;
+    unenclosed_end_ = 0;
     Found out = extent.is_complete ? refuse("not valid JSON", "unexpected text after the end of the value")
                 : extent.bytes > 0 ? record_in(lines_.ahead().substr(0, extent.bytes))
                                    : record_in(lines_.peek_line(0));
@@ -155,9 +157,11 @@ bool JsonRecords::is_doubtful(std::size_t bytes) {
     // if the object ends further to the right than any record so far.
     const std::size_t usual_indent = closing_indent_.value_or(place_.in_array ? place_.indent : 0);
     const bool is_suspect = follows_damage_ || closing_indent(lines_.ahead().substr(0, bytes)) > usual_indent;
-    const std::size_t enclosed = is_suspect ? enclosed_bytes(lines_, place_) : 0;
-    doubt_.end_offset = lines_.offset() + enclosed;
-    follows_damage_ = enclosed != 0;
+    follows_damage_ = false;
+    if (!is_suspect || lines_.offset() < unenclosed_end_) return false;
+    const JsonValues values = following_values(lines_, place_);
+    (values.are_enclosed ? doubt_.end_offset : unenclosed_end_) = lines_.offset() + values.bytes;
+    follows_damage_ = values.are_enclosed;
     return follows_damage_;
 }
 

@@ -30,6 +30,25 @@ TEST(JsonRecords, ReadsALargeArrayWhoseRecordsAreIndentedDifferently) {
     EXPECT_EQ(std::ranges::count(found, R"(b={"id":"b"})"), 10'000);
 }
 
+TEST(JsonRecords, ReadsOneLongArrayOnEachLine) {
+    for (const int records : {100, 5000}) {
+        std::string line = "[";
+        for (int i = 0; i < records; ++i) line += R"({"id":"a"},)";
+        line.back() = ']';
+        std::string text;
+        for (int i = 0; i < 50'000 / records; ++i) text += line + "\n";
+        Lines lines(text_source(text, 3000), 4096);
+        JsonRecords reader(lines, "id");
+        EXPECT_EQ(std::ranges::count(all_found(reader), R"(a={"id":"a"})"), 50'000) << records;
+    }
+}
+
+TEST(JsonRecords, RefusesEachObjectOfALargeIndentedListThatLacksTheKey) {
+    std::string text;
+    for (int i = 0; i < 20'000; ++i) text += "  {\n    \"n\": 7\n  },\n";
+    EXPECT_EQ(read_json(text, "id").size(), 20'000u);
+}
+
 TEST(JsonRecords, RefusesTheObjectsOfALongLineThatHasLostItsBeginning) {
     std::string text = "{\"id\":\"a\"}\n";
     for (int i = 0; i < 10'000; ++i) text += R"({"id":"in"},)";
