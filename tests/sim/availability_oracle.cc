@@ -138,7 +138,8 @@ private:
         return found == world_.machines.end() ? nullptr : *found;
     }
 
-    /// Call this for each item of a new request.
+    /// Sets `meets_removal` on the items of open requests that a new removal overlaps, and on a new item that overlaps
+    /// an open removal.
     void note_concurrent_removals(const Request& request, Item& item) {
         for (Request& other : open_) {
             for (Item& theirs : other.items) {

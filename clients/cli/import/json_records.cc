@@ -160,9 +160,13 @@ bool JsonRecords::is_doubtful(std::size_t bytes) {
     follows_damage_ = false;
     if (!is_suspect || lines_.offset() < unenclosed_end_) return false;
     const JsonValues values = following_values(lines_, place_);
-    (values.are_enclosed ? doubt_.end_offset : unenclosed_end_) = lines_.offset() + values.bytes;
-    follows_damage_ = values.are_enclosed;
-    return follows_damage_;
+    if (!values.are_enclosed) {
+        unenclosed_end_ = lines_.offset() + values.bytes;
+        return false;
+    }
+    doubt_.end_offset = lines_.offset() + values.bytes;
+    follows_damage_ = true;
+    return true;
 }
 
 Found JsonRecords::read_value() {

@@ -42,8 +42,8 @@ private:
     std::set<std::string> unused_;  ///< The names of ignored members, possibly truncated.
     JsonPlace place_;
     JsonDoubt doubt_;
-    /// The values before this offset are known not to be nested. That no longer holds once the reader enters one of
-    /// them.
+    /// The values before this offset are known not to be nested. It is reset when the reader enters an array or a
+    /// damaged record, because their contents were not examined.
     std::uint64_t unenclosed_end_ = 0;
     std::optional<std::size_t> closing_indent_;  ///< The deepest indentation of any record's last line.
     bool follows_damage_ = false;                ///< Since the last damaged record, every value has been doubtful.

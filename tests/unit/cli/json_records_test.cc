@@ -46,7 +46,9 @@ TEST(JsonRecords, ReadsOneLongArrayOnEachLine) {
 TEST(JsonRecords, RefusesEachObjectOfALargeIndentedListThatLacksTheKey) {
     std::string text;
     for (int i = 0; i < 20'000; ++i) text += "  {\n    \"n\": 7\n  },\n";
-    EXPECT_EQ(read_json(text, "id").size(), 20'000u);
+    const Texts found = read_json(text, "id");
+    EXPECT_EQ(found.size(), 20'000u);
+    EXPECT_EQ(std::ranges::count(found, "!no member named id"), 20'000);
 }
 
 TEST(JsonRecords, RefusesTheObjectsOfALongLineThatHasLostItsBeginning) {
