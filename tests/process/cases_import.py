@@ -301,6 +301,11 @@ class Files(OneNode):
     def test_lines_can_end_with_a_carriage_return_although_a_cell_contains_a_line_feed(self):
         self.assertEqual(self.stored("mac.csv", 'key,value\ra,"two\nlines"\rb,2\r')[1], {"a": "two\nlines", "b": "2"})
 
+    def test_a_quoted_cell_keeps_its_carriage_returns_although_they_also_end_the_lines(self):
+        cells = {"k%d" % i: ("a\rb", "a\r\nb", "\n\r\r", "a\r")[i % 4] + "x" * (i % 90) for i in range(3000)}
+        text = "key,value\r" + "".join('%s,"%s"\r' % cell for cell in cells.items())
+        self.assertEqual(self.stored("returns.csv", text, "--strict")[1], cells)
+
     def test_the_first_line_end_outside_quotes_decides_whether_a_carriage_return_ends_a_line(self):
         for i, text in enumerate(("key,value\ra,1\rb,2\r\n", "key,value\ra,1\nb,2\n", 'key,value,"x\ny"\ra,1,\rb,2,\r')):
             with self.subTest(text):

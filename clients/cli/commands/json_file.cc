@@ -32,9 +32,10 @@ Result<std::string> decoded_text_of(int descriptor, const std::string& name) {
         },
         "");
     if (!input.flaw.empty()) return failed(name + ": " + input.flaw);
+    const import::ByteSource source = input.has_bare_returns ? import::with_line_feeds(input.source) : input.source;
     std::string out;
     for (std::array<char, 16384> block{};;) {
-        const std::ptrdiff_t got = input.source(block.data(), block.size());
+        const std::ptrdiff_t got = source(block.data(), block.size());
         if (got < 0 || read_error != 0)
             return failed("cannot read " + name + ": " + std::strerror(read_error != 0 ? read_error : errno));
         if (got == 0) return out;

@@ -51,7 +51,7 @@ CsvSplitter::Span CsvSplitter::parse(std::size_t at, Escapes escapes) {
         out.bytes += line.size();
         if (line.empty() || out.bytes > lines_.peek_bytes_max()) break;
         out.has_backslash = out.has_backslash || line.find('\\') != std::string_view::npos;
-        out.row.consume_line(line);
+        out.row.consume_line(lines_.original(at + out.bytes - line.size(), line.size()));
     } while (out.row.open());
     return out;
 }

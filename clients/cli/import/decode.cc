@@ -83,14 +83,6 @@ bool has_bare_returns(std::string_view head) {
     return end != std::string_view::npos && end + 1 < head.size() && head[end] == '\r' && head[end + 1] != '\n';
 }
 
-ByteSource with_line_feeds(ByteSource source) {
-    return [source = std::move(source)](char* into, std::size_t size) {
-        const std::ptrdiff_t got = source(into, size);
-        if (got > 0) std::replace(into, into + got, '\r', '\n');
-        return got;
-    };
-}
-
 /// Finds the first line that is not valid UTF-8, provided that no line has valid non-ASCII characters.
 class CodePageSearch {
 public:
@@ -188,6 +180,14 @@ std::string encoding_of(std::string_view head) {
     return "";
 }
 
+ByteSource with_line_feeds(ByteSource source) {
+    return [source = std::move(source)](char* into, std::size_t size) {
+        const std::ptrdiff_t got = source(into, size);
+        if (got > 0) std::replace(into, into + got, '\r', '\n');
+        return got;
+    };
+}
+
 Decoded decoded(ByteSource source, const std::string& encoding) {
     Decoded out;
     if (encoding == any_bytes) {
@@ -209,7 +209,8 @@ Decoded decoded(ByteSource source, const std::string& encoding) {
         char mark[utf8_mark.size()];
         source(mark, sizeof mark);
     }
-    out.source = has_bare_returns(head) ? with_line_feeds(std::move(source)) : std::move(source);
+    out.has_bare_returns = has_bare_returns(head);
+    out.source = std::move(source);
     return out;
 }
 

@@ -1,4 +1,4 @@
-// Converts text in any encoding to UTF-8 with line feeds, so that the readers need to handle only one form.
+// Converts text in any encoding to UTF-8, so that the readers need to handle only one form.
 //
 // Unless the user names the encoding, it is detected from a byte order mark or from the zero bytes that UTF-16 has in
 // Latin text. Latin-1 and the Windows code pages cannot be told apart, so the user must name them.
@@ -17,10 +17,14 @@ inline constexpr std::string_view utf8_mark = "\xEF\xBB\xBF";
 
 struct Decoded {
     ByteSource source;
-    bool converted = false;  ///< The text was converted, so its size differs from the file's.
-    std::string flaw;        ///< The error message if the encoding is unknown.
+    bool converted = false;         ///< The text was converted, so its size differs from the file's.
+    bool has_bare_returns = false;  ///< A carriage return alone ends a line.
+    std::string flaw;               ///< The error message if the encoding is unknown.
 };
 Decoded decoded(ByteSource source, const std::string& encoding);
+
+/// Replaces every carriage return with a line feed.
+ByteSource with_line_feeds(ByteSource source);
 
 /// Detects text in a legacy code page such as Latin-1, and returns the number of its first line that is not UTF-8.
 /// Returns 0 if all lines are valid. Also returns 0 if some line has valid non-ASCII UTF-8, because the text is then

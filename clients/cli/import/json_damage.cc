@@ -278,7 +278,10 @@ JsonValues following_values(Lines& lines, const JsonPlace& place) {
 }
 
 bool begins_within_record(Lines& lines, const JsonPlace& place) {
-    std::string_view rest = json_trimmed(lines.peek_line(0));
+    const std::string_view line = lines.peek_line(0);
+    // Outside an array, objects that are separated by commas are suspect, so the end of their line must be in sight.
+    const bool needs_end = line.size() > lines.peek_bytes_max() && line.starts_with('{') && !place.in_array;
+    std::string_view rest = json_trimmed(line);
     for (char before = ','; !rest.empty(); rest = json_trimmed(rest)) {
         const char sign = rest.front();
         if (sign == '}' || sign == ':' || (sign == ']' && !place.in_array)) return true;
@@ -286,12 +289,12 @@ bool begins_within_record(Lines& lines, const JsonPlace& place) {
         if (!is_among(sign, ",]")) {
             JsonScan value;
             bytes = value.consume(rest);
-            if (before != ',' || value.state() != JsonScan::State::done) return false;
+            if (before != ',' || value.state() == JsonScan::State::broken) return false;
         }
         rest.remove_prefix(bytes);
         before = sign;
     }
-    return false;
+    return needs_end;
 }
 
 }  // namespace ashlar::cli::import

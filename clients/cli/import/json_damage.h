@@ -49,7 +49,8 @@ struct JsonValues {
 JsonValues following_values(Lines& lines, const JsonPlace& place);
 
 /// Whether the values at the current position are followed on their line by something that shows them to be nested in a
-/// record that has lost its beginning.
+/// record that has lost its beginning. Comma-separated objects outside an array also count if their line is too long to
+/// check.
 bool begins_within_record(Lines& lines, const JsonPlace& place);
 
 /// Removes the white space at both ends.

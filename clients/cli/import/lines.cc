@@ -36,6 +36,7 @@ std::string_view Line::content() const {
 /// Adds to what is at hand.
 bool Lines::fill() {
     if (!trouble_.empty()) return false;
+    original_.erase(0, at_);
     block_.erase(0, std::exchange(at_, 0));
     const std::size_t had = block_.size();
     block_.resize(had + block_bytes);
@@ -45,6 +46,10 @@ bool Lines::fill() {
     } while (got < 0 && errno == EINTR);
     if (got < 0) trouble_ = reason_of(errno);
     block_.resize(had + (got > 0 ? static_cast<std::size_t>(got) : 0));
+    if (has_bare_returns_) {
+        original_.append(block_, had);
+        std::ranges::replace(block_.begin() + static_cast<std::ptrdiff_t>(had), block_.end(), '\r', '\n');
+    }
     return got > 0;
 }
 

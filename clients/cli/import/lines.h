@@ -28,8 +28,10 @@ struct Line {
 
 class Lines {
 public:
-    Lines(ByteSource source, std::size_t line_bytes_max)
-        : source_(std::move(source)), line_bytes_max_(line_bytes_max) {}
+    /// With `has_bare_returns`, every carriage return ends a line, and only original() shows it as what it is. All
+    /// other functions show a line feed instead.
+    Lines(ByteSource source, std::size_t line_bytes_max, bool has_bare_returns = false)
+        : source_(std::move(source)), line_bytes_max_(line_bytes_max), has_bare_returns_(has_bare_returns) {}
 
     /// False at the end and after trouble.
     bool next(Line& line);
@@ -42,6 +44,10 @@ public:
     std::string_view peek_line(std::size_t at, std::size_t most);
     /// A result that exceeds peek_bytes_max() is only the beginning of the line.
     std::string_view peek_line(std::size_t at) { return peek_line(at, peek_bytes_max() + 1); }
+    /// Returns the input's own bytes for a range that ahead() or peek_line() has shown.
+    std::string_view original(std::size_t at, std::size_t bytes) const {
+        return std::string_view(has_bare_returns_ ? original_ : block_).substr(at_ + at, bytes);
+    }
     /// How far a reader may look ahead for the end of a record, even if that is too large to be stored.
     std::size_t peek_bytes_max() const;
 
@@ -59,10 +65,12 @@ private:
 
     ByteSource source_;
     std::size_t line_bytes_max_;
+    bool has_bare_returns_;
     std::uint64_t offset_ = 0;
     std::uint64_t number_ = 1;
     std::string block_;
-    std::size_t at_ = 0;  ///< of block_, what is before it was taken
+    std::string original_;  ///< The bytes of `block_` before carriage returns were replaced, if they are.
+    std::size_t at_ = 0;    ///< of block_, what is before it was taken
     std::string trouble_;
     char last_sign_ = 0;
 };

@@ -47,15 +47,21 @@ Result<std::unique_ptr<SourceText>> SourceText::open(const Import& wanted) {
     if (!text.flaw.empty()) return misused(text.flaw);
     out->size_ = bytes.packed || text.converted ? 0 : out->input_->size();
     out->text_ = std::move(text.source);
+    out->has_bare_returns_ = text.has_bare_returns;
     out->format_ = wanted.format.empty() ? guess_format(wanted.file) : wanted.format;
     if (out->input_->is_export()) out->format_ = "json";
-    if (out->format_.empty()) out->format_ = format_of(look_at(out->text_, format_bytes));
+    if (out->format_.empty()) out->format_ = format_of(out->with_plain_line_ends(look_at(out->text_, format_bytes)));
     if (out->format_.empty()) {
         return misused("cannot detect the format of " + wanted.file +
                        " from its name or contents: specify --format json, csv or control");
     }
     if (auto known = out->check_encoding(); !known) return known.failure();
     return out;
+}
+
+std::string SourceText::with_plain_line_ends(std::string sample) const {
+    if (has_bare_returns_) std::ranges::replace(sample, '\r', '\n');
+    return sample;
 }
 
 /// Samples a pipe, which cannot be read twice. Stops at the first pause, so that slow input is imported as it arrives.
@@ -79,7 +85,7 @@ std::string SourceText::look_into_pipe(bool& is_over) {
 Result<Done> SourceText::check_encoding() {
     if (!wanted_.encoding.empty() || format_ == "control") return Done{};
     bool whole = false;
-    std::string head = input_->regular() ? look_at(text_, text_bytes) : look_into_pipe(whole);
+    std::string head = with_plain_line_ends(input_->regular() ? look_at(text_, text_bytes) : look_into_pipe(whole));
     if (input_->regular()) whole = head.size() < text_bytes;
     if (whole) head += '\n';
     std::uint64_t line = code_page_line(head);
@@ -88,7 +94,7 @@ Result<Done> SourceText::check_encoding() {
         auto again = Input::open(wanted_.file);
         if (!again) return again.failure();
         Decoded text = decoded(unpacked((*again)->source()).source, wanted_.encoding);
-        line = code_page_line(text.source);
+        line = code_page_line(has_bare_returns_ ? with_line_feeds(text.source) : text.source);
     }
     const auto lines = std::string_view(head).substr(0, head.rfind('\n') + 1);
     const bool is_ascii = std::ranges::all_of(lines, [](char c) { return (c & 0x80) == 0; });
@@ -112,7 +118,7 @@ Result<Done> SourceText::open_reader(std::size_t entry_bytes_max, const std::str
                        format_);
     const MoreFields more{wanted_.more_key_fields, separator, wanted_.expires_field};
     const auto has_escapes = wanted_.escape.empty() ? std::nullopt : std::optional(wanted_.escape == "backslash");
-    lines_ = std::make_unique<Lines>(std::move(text_), bound);
+    lines_ = std::make_unique<Lines>(std::move(text_), bound, has_bare_returns_);
     // A pipe is exempt, because the export of an empty table writes nothing to it.
     if (format_ == "json" && wanted_.strict && input_->regular() && !input_->is_export() && is_empty_input(*lines_))
         return failed(wanted_.file + ": the JSON file is empty");

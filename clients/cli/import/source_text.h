@@ -28,12 +28,14 @@ public:
 private:
     explicit SourceText(const Import& wanted) : wanted_(wanted) {}
 
+    std::string with_plain_line_ends(std::string sample) const;
     std::string look_into_pipe(bool& is_over);
     Result<Done> check_encoding();
 
     const Import& wanted_;
     std::unique_ptr<Input> input_;
     ByteSource text_;
+    bool has_bare_returns_ = false;
     std::uint64_t size_ = 0;
     std::string format_;
     std::unique_ptr<Lines> lines_;

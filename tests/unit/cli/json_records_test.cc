@@ -60,6 +60,19 @@ TEST(JsonRecords, RefusesTheObjectsOfALongLineThatHasLostItsBeginning) {
     EXPECT_EQ(std::ranges::count(found, R"(in={"id":"in"})"), 0);
 }
 
+TEST(JsonRecords, ALineBeyondTheLookAheadIsRefusedOnlyIfItListsObjectsOutsideAnArray) {
+    const std::string object = R"({"id":"in","text":")" + std::string(3000, 'x') + "\"}";
+    const auto count_stored = [&](const std::string& before, const char* between, const char* after) {
+        std::string text = before + object;
+        for (int i = 1; i < 6000; ++i) text += between + object;
+        return std::ranges::count(read_json(text + after, "id"), "in=" + object);
+    };
+    EXPECT_EQ(count_stored("", ",", "]}\n"), 0);
+    EXPECT_EQ(count_stored("", "", "\n"), 6000);
+    EXPECT_EQ(count_stored("[", ",", "]\n"), 6000);
+    EXPECT_EQ(count_stored("[\n", ",", "\n]\n"), 6000);
+}
+
 TEST(JsonRecords, ARefusalNamesWhatIsNotJson) {
     for (const auto& [text, cause] : {std::pair{R"({"a": NaN})", "NaN"},
                                       {R"({"a": -Infinity})", "Infinity"},
