@@ -207,6 +207,7 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         self.calls = self.workspace.file("calls", "\n")
         self.machine = "sh " + shlex.quote(self.workspace.file("machine", """
             echo "$1 $ASHLAR_NODE $ASHLAR_RACK" >> %s
+            [ "$1" = add ] || [ "$ASHLAR_CREATED_AFTER" -lt "$(date +%%s)" ] || exit 4
             case "$1 $ASHLAR_RACK" in "add %s") exit 3 ;; "add %s" | remove*) exit 0 ;; esac
             exec env -u LD_PRELOAD %s add
             """ % (shlex.quote(self.calls), *self.racks[:2], shlex.quote(SCRIPT))))

@@ -12,6 +12,7 @@ import shlex
 import subprocess
 import tarfile
 import textwrap
+import time
 import unittest
 from unittest import mock
 
@@ -60,8 +61,8 @@ class Simulated(Configured):
     def add(self, rack="rack1", config=None):
         return machine.Machine(read_settings(config or self.config), self.aws, "node-1").add("dc1", rack)
 
-    def remove(self, config=None):
-        return machine.Machine(read_settings(config or self.config), self.aws, "node-1").remove()
+    def remove(self, config=None, created_after=0):
+        return machine.Machine(read_settings(config or self.config), self.aws, "node-1").remove(created_after)
 
     def files(self):
         secret, = self.aws.secrets().values()
@@ -413,14 +414,27 @@ class Ec2UserData(Simulated):
         self.assertTrue(os.path.exists(state + "/done"))
 
 
+class Ec2InstancesThatNeverJoined(Simulated):
+    def test_an_instance_is_terminated_only_if_it_is_newer_than_the_autoscalers_request(self):
+        before = self.aws.clock.time()
+        self.add()
+        self.aws.clock.sleep(600)
+        with self.assertRaisesRegex(Failure, "older than the autoscaler's request"):
+            self.remove(created_after=self.aws.clock.time())
+        self.assert_one_node()
+        self.remove(created_after=before)
+        self.assertEqual(list(self.aws.live()), [])
+
+
 class CloudScriptExitCodes(Configured):
     """Runs the scripts themselves, with commands on the PATH that fail."""
 
-    def run_script(self, script, action, command, text):
+    def run_script(self, script, action, command, text, **variables):
         os.chmod(self.workspace.file("bin/" + command, "#!/bin/sh\necho \"$*\" >>%s\n%s\n" % (self.workspace.file("calls", ""), text)), 0o755)
         self.workspace.file("cloud", "key")
         done = subprocess.run([os.path.join(SCRIPTS, script), action, "--config", self.config], capture_output=True, text=True, timeout=PATIENCE_S,
-                              env=clean_environment(ASHLAR_NODE="node-1", ASHLAR_RACK="rack1", CREDENTIALS_DIRECTORY=self.workspace.path), check=False)
+                              env=clean_environment(ASHLAR_NODE="node-1", ASHLAR_RACK="rack1", CREDENTIALS_DIRECTORY=self.workspace.path, **variables),
+                              check=False)
         with open(self.workspace.file("calls"), encoding="utf-8") as calls:
             return done, calls.read().splitlines()
 
@@ -443,6 +457,18 @@ class CloudScriptExitCodes(Configured):
             done, calls = self.run_script("cloud-node", action, "curl", "echo '%s'" % found)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertIn(last, calls[-1])
+
+    def test_cloud_node_deletes_a_machine_that_never_joined_only_if_it_is_known_to_be_newer_than_its_request(self):
+        for created, is_deleted in (', "created": 1000', True), (', "created": 999', False), ("", False):
+            done, calls = self.run_script("cloud-node", "remove", "curl", "echo '{\"id\": \"m7\"%s}'" % created, ASHLAR_CREATED_AFTER="1000")
+            self.assertEqual((done.returncode == 0, "DELETE" in calls[-1]), (is_deleted, is_deleted), done.stderr)
+
+    def test_local_node_keeps_a_directory_that_is_older_than_its_request(self):
+        nodes, later = self.workspace.file("nodes"), str(int(time.time()) + 3600)
+        for action, created_after, code, exists in ("add", "", 0, True), ("remove", later, 1, True), ("remove", "1000", 0, False), ("remove", later, 0, False):
+            done, _ = self.run_script("local-node", action, "unused", "", ASHLAR_NODES=nodes, ASHLAR_SEEDS="unused", ASHLARD="true",
+                                      ASHLAR_CREATED_AFTER=created_after)
+            self.assertEqual((done.returncode, os.path.isdir(os.path.join(nodes, "node-1"))), (code, exists), done.stderr)
 
 
 if __name__ == "__main__":

@@ -5,8 +5,12 @@
 namespace ashlar::cli::autoscale {
 
 Result<Done> MachineCommands::start(const std::string& command, bool adds, const std::string& node,
-                                    const std::string& datacentre, const std::string& rack) {
-    const Environment environment = {{"ASHLAR_NODE", node}, {"ASHLAR_DATACENTRE", datacentre}, {"ASHLAR_RACK", rack}};
+                                    const std::string& datacentre, const std::string& rack,
+                                    std::optional<std::int64_t> created_after) {
+    const Environment environment = {{"ASHLAR_NODE", node},
+                                     {"ASHLAR_DATACENTRE", datacentre},
+                                     {"ASHLAR_RACK", rack},
+                                     {"ASHLAR_CREATED_AFTER", created_after ? std::to_string(*created_after) : ""}};
     auto child = Child::start({"/bin/sh", "-c", command}, environment, Child::Pipes::in);
     if (!child) return child.failure();
     child->close_in();

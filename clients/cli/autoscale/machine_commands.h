@@ -2,6 +2,8 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,9 +22,10 @@ public:
         std::string how;  ///< For example "with exit code 3 after 12 s".
     };
 
-    /// Starts the command in a shell, with the node's name, data centre and rack in its environment.
+    /// Starts the command in a shell, with the node's name, data centre and rack in its environment. `created_after` is
+    /// in seconds since 1970, and forbids a remove command to delete an older machine.
     Result<Done> start(const std::string& command, bool adds, const std::string& node, const std::string& datacentre,
-                       const std::string& rack);
+                       const std::string& rack, std::optional<std::int64_t> created_after = {});
     /// Returns the commands that have ended since the last call. A command that exceeds the time limit is killed and
     /// included.
     std::vector<Ended> ended();

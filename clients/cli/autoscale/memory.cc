@@ -15,14 +15,18 @@ std::string memory_text(const Memory& memory, std::int64_t now, std::int64_t tim
         return out << kind << ' ' << std::quoted(where.first) << ' ' << std::quoted(where.second) << ' '
                    << time - now + time_of_day << ' ';
     };
+    // The time of a request is stored as the number of seconds by which it precedes the record's time.
+    const auto end = [](const auto& machine) {
+        return (machine.requested ? ' ' + std::to_string(machine.since - *machine.requested) : "") + '\n';
+    };
     for (const auto& [name, order] : memory.ordered.orders)
-        if (!order.runs) begin("order", order.where, order.since) << std::quoted(name) << '\n';
+        if (!order.runs) begin("order", order.where, order.since) << std::quoted(name) << end(order);
     for (const auto& [where, rack] : memory.ordered.racks)
         begin("rack", where, rack.failed)
             << std::quoted(rack.why) << ' ' << rack.tries << ' ' << rack.is_hopeless << '\n';
     for (const auto& [name, broken] : memory.ordered.broken)
         begin("broken", broken.where, broken.since)
-            << std::quoted(name) << ' ' << static_cast<int>(broken.state) << '\n';
+            << std::quoted(name) << ' ' << static_cast<int>(broken.state) << end(broken);
     for (const std::string& name : memory.removed.removals) begin("removal", {}, now) << std::quoted(name) << '\n';
     for (const auto& [name, where] : memory.removed.unreleased)
         begin("unreleased", where, now) << std::quoted(name) << '\n';
@@ -48,15 +52,19 @@ Memory memory_of(const std::string& text, std::int64_t now, std::int64_t time_of
         const bool is_own = kit::is_given_name(word, where.first);
         int number = 0;
         bool is_hopeless = false;
+        const auto read_requested = [&in, time] {
+            std::int32_t earlier = 0;
+            return in >> earlier ? std::optional(time - earlier) : std::nullopt;
+        };
         using State = Orders::Broken::State;
-        if (kind == "order" && is_own) out.ordered.orders[word] = {where, time, false};
+        if (kind == "order" && is_own) out.ordered.orders[word] = {where, time, false, read_requested()};
         if (kind == "removal") out.removed.removals.insert(word);
         if (kind == "unreleased" && is_own) out.removed.unreleased[word] = where;
         if (kind == "kept" && in >> number) out.removed.kept[word] = {where, time, number != 0};
         if (kind == "rack" && in >> number >> is_hopeless) out.ordered.racks[where] = {number, time, is_hopeless, word};
         if (kind == "broken" && is_own && in >> number && number >= 0 &&
             number <= static_cast<int>(State::was_returned))
-            out.ordered.broken[word] = {where, static_cast<State>(number), time};
+            out.ordered.broken[word] = {where, static_cast<State>(number), time, read_requested()};
     }
     return out;
 }

@@ -386,7 +386,10 @@ void Autoscale::release_due(const Seen& seen, std::int64_t now, std::vector<Step
     std::set<std::string> awaited = machines_.awaited();
     awaited.insert(seen.others.requested.begin(), seen.others.requested.end());
     removed_.look(seen, awaited, now);
-    for (const auto& [name, where] : machines_.to_return(seen, now)) release(name, where, "releasing machine " + name);
+    for (const auto& [name, broken] : machines_.to_return(seen, now)) {
+        release(name, broken.where, "releasing machine " + name);
+        out.back().requested = broken.requested;
+    }
     for (const auto& [name, where] : removed_.due(seen, awaited, now))
         release(name, where, name + " has left the cluster");
 }

@@ -47,6 +47,9 @@ struct Step {
     std::string dead;                ///< For a join, the dead member to force-remove.
     bool is_own = false;             ///< For a remove: the autoscaler named this machine, and so may release it.
     std::string sentence;            ///< The message for the log.
+    /// For the remove of a machine whose node never appeared: when it was requested. The add command may have found an
+    /// older machine that the cluster does not know, as after a restore, and such a machine must not be deleted.
+    std::optional<std::int64_t> requested = {};
 };
 
 class Autoscale {

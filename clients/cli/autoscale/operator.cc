@@ -28,6 +28,10 @@ constexpr std::int64_t noted_for_s = 60;
 /// How often a poll is repeated while the names to claim keep changing. The steps then wait for the next poll.
 constexpr int claim_attempts = 3;
 
+/// A machine counts as the result of a request even if it is this much older. The cloud's clock may be behind, and
+/// another autoscaler may have requested the same name a moment earlier.
+constexpr std::int64_t clock_margin_s = 60;
+
 std::string random_id() {
     std::random_device chance;
     return kit::hex16(std::uniform_int_distribution<std::uint64_t>()(chance));
@@ -321,7 +325,9 @@ void Operator::release(const Step& step) {
 }
 
 void Operator::run_command(const std::string& command, bool adds, const Step& step) {
-    const auto started = commands_.start(command, adds, step.nodes.front(), step.datacentre, step.rack);
+    const auto created_after =
+        step.requested.transform([](std::int64_t at) { return time_of_day() - (now() - at) - clock_margin_s; });
+    const auto started = commands_.start(command, adds, step.nodes.front(), step.datacentre, step.rack, created_after);
     if (started) return;
     const std::string how = "immediately: " + started.failure().sentence;
     if (adds) return log_line(next_.added(step.nodes.front(), false, how, now()).sentence);

@@ -81,8 +81,10 @@ std::optional<Place> OrderedMachines::place(const Seen& seen, const std::string&
 }
 
 void OrderedMachines::order(const std::string& node, const Place& where, std::int64_t now) {
-    memory_.orders[node] = {where, now, true};
-    memory_.broken.erase(node);
+    // The add command will find a machine that has not been released, so its first request still counts.
+    const auto broken = memory_.broken.extract(node);
+    const bool exists = broken && broken.mapped().state != BrokenState::was_returned;
+    memory_.orders[node] = {where, now, true, exists ? broken.mapped().requested.value_or(now) : now};
 }
 
 std::string OrderedMachines::fail(const Orders::Order& order, std::string why, std::int64_t now) {
@@ -102,7 +104,8 @@ std::string OrderedMachines::ended(const std::string& node, bool well, const std
     const auto order = memory_.orders.find(node);
     if (order == memory_.orders.end()) return "";
     if (well) {
-        order->second = {order->second.where, now, false};
+        order->second.since = now;
+        order->second.runs = false;
         return "";
     }
     const std::string why = "the add command for " + node + " ended " + how;
@@ -127,7 +130,7 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
                 name + " is still not waiting to join " + time_text(patience_s_) + " after its add command";
             out.push_back(why + fail(order, why, now) + (returns_ ? "" : ". Check that machine's log, then stop it"));
             // Backdate the record, so that to_return() releases the machine at once instead of waiting.
-            memory_.broken[name] = {order.where, BrokenState::runs_on, now - retry_most_s};
+            memory_.broken[name] = {order.where, BrokenState::runs_on, now - retry_most_s, order.requested};
         }
         at = memory_.orders.erase(at);
     }
@@ -141,15 +144,16 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
     return out;
 }
 
-std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(const Seen& seen, std::int64_t now) {
-    std::vector<std::pair<std::string, Place>> out;
+std::map<std::string, Orders::Broken> OrderedMachines::to_return(const Seen& seen, std::int64_t now) {
+    std::map<std::string, Orders::Broken> out;
     for (auto& [name, broken] : memory_.broken) {
         // A machine whose release has not succeeded after `retry_most_s` is released again. This includes a release
         // that an earlier autoscaler began but did not see finish.
         if (!returns_ || broken.state == BrokenState::was_returned || now - broken.since < retry_most_s) continue;
         if (seen.others.requested.contains(name)) continue;
-        broken = {broken.where, BrokenState::is_returned_now, now};
-        out.emplace_back(name, broken.where);
+        broken.state = BrokenState::is_returned_now;
+        broken.since = now;
+        out.emplace(name, broken);
     }
     return out;
 }

@@ -21,6 +21,7 @@ struct Orders {
         Place where;
         std::int64_t since = 0;  ///< When the add command started or, if it has succeeded, when it ended.
         bool runs = true;        ///< The add command is still running.
+        std::optional<std::int64_t> requested = {};  ///< When the add command started. Notes of 0.16.0 lack this.
     };
     /// A rack's failures since it last supplied a node.
     struct Rack {
@@ -34,7 +35,8 @@ struct Orders {
         enum class State : std::uint8_t { runs_on, is_returned_now, was_returned };
         Place where;
         State state = State::runs_on;
-        std::int64_t since = 0;  ///< When the machine entered this state.
+        std::int64_t since = 0;                      ///< When the machine entered this state.
+        std::optional<std::int64_t> requested = {};  ///< As in Order. It is set only if no node has appeared.
     };
     std::map<std::string, Order> orders;  ///< By node name.
     std::map<Place, Rack> racks;
@@ -62,7 +64,7 @@ public:
     std::vector<std::string> look(const Seen& seen, std::int64_t now);
     /// Returns the machines whose nodes never appeared and that are due to be released, and marks them as being
     /// released. A machine is kept while another autoscaler is still waiting for it. Call this after look().
-    std::vector<std::pair<std::string, Place>> to_return(const Seen& seen, std::int64_t now);
+    std::map<std::string, Orders::Broken> to_return(const Seen& seen, std::int64_t now);
     /// Makes a machine that is waiting to join due to be released. Its node is not added from now on.
     void give_back(const std::string& node, const Place& where, std::int64_t now);
     /// Records the end of the command that releases a machine.

@@ -23,7 +23,7 @@ def main(arguments: list[str]) -> int:
         if given.action == "add":
             outcome = machine.add(os.environ.get("ASHLAR_DATACENTRE") or "dc1", os.environ.get("ASHLAR_RACK", ""))
         else:
-            outcome = machine.remove()
+            outcome = machine.remove(float(os.environ.get("ASHLAR_CREATED_AFTER") or 0))
     except (Failure, OSError) as failure:
         print(f"ec2-node: cannot {given.action} {os.environ.get('ASHLAR_NODE') or 'a node'}: {failure}", file=sys.stderr)
         return 1

@@ -69,12 +69,14 @@ class Machine:
                 self._forget(wanted)
         raise Failure("other runs of this script keep changing the node's record")
 
-    def remove(self) -> str:
-        """Makes sure that the node has no instance. Returns a sentence for the log."""
+    def remove(self, created_after: float = 0) -> str:
+        """Makes sure that the node has no instance, unless it was requested before `created_after`. Returns a sentence for the log."""
         for _ in range(ROUNDS):
             launch = self._recorded()
             # These are listed before the swap, so that none of them can belong to a later launch.
             others = [one for one in self._instances.tagged() if not one.has_ended and not (launch and one.token == launch.token)]
+            if launch and launch.delivered and not launch.removing and launch.requested_at < created_after:
+                self._refuse_older_instance(launch)
             condemned = launch and dataclasses.replace(launch, removing=True)
             if self._record.swap(launch, condemned):
                 own = [one for one in others if one.token.startswith(self._token_prefix)]
@@ -105,6 +107,12 @@ class Machine:
         if found and self._record.swap(None, None):
             raise Failure(f"{', '.join(found)} has this node's tags, but no record; terminate it if it holds no data that you need, or "
                           "delete its tag ashlar:node")
+
+    def _refuse_older_instance(self, launch: Launch) -> None:
+        instance = self._await(launch)
+        if instance and not instance.has_ended:
+            raise Failure(f"its instance {instance.id} is older than the autoscaler's request, and may hold the data of an earlier node; if you "
+                          "do not need that data, terminate the instance")
 
     def _look_up(self, launch: Launch) -> Instance | None:
         found = self._instances.with_id(launch.instance) if launch.instance else [one for one in self._instances.tagged() if one.token == launch.token]

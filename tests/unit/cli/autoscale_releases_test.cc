@@ -96,6 +96,35 @@ TEST(AutoscaleReleases, AMachineThatNeverJoinsIsKeptIfItMayBeThatOfAForceRemoved
     EXPECT_FALSE(released.contains("east-4"));
 }
 
+TEST(AutoscaleReleases, EveryReleaseOfAMachineThatNeverJoinedSaysWhenItWasFirstRequested) {
+    for (const bool restarts : {false, true}) {
+        // The machine counts towards the limit while its release fails, so it is requested again.
+        const Rules rules{.most = 4, .adds = true, .returns = true};
+        East east(3);
+        east.set_advice("short", 3, 4);
+        Autoscale scale(rules);
+        int requests = 0, releases = 0;
+        for (std::int64_t now = 600; now < 3 * 3600; now += 15) {
+            for (const Step& step : scale.next(east.seen, now)) {
+                if (step.kind == Kind::add) {
+                    ++requests;
+                    (void)scale.added(step.nodes.at(0), true, "", now + 10);
+                }
+                if (step.kind != Kind::remove) continue;
+                ++releases;
+                EXPECT_EQ(step.requested, 600) << step.nodes.at(0) << " at " << now;
+                scale.returned(step.nodes.at(0), false, now);
+            }
+            if (!restarts) continue;
+            const std::string note = memory_text(scale.memory(), now + 10, 1'000'000);
+            scale = Autoscale(rules);
+            scale.recall(memory_of(note, now + 10, 1'000'000));
+        }
+        EXPECT_GT(requests, 1);
+        EXPECT_GT(releases, 1);
+    }
+}
+
 TEST(AutoscaleReleases, AForceRemovedNodeThatRunsAgainIsNotReleasedWithOrWithoutItsData) {
     for (const bool has_data : {false, true}) {
         East east(4);
