@@ -306,6 +306,18 @@ class Files(OneNode):
         text = "key,value\r" + "".join('%s,"%s"\r' % cell for cell in cells.items())
         self.assertEqual(self.stored("returns.csv", text, "--strict")[1], cells)
 
+    def test_a_converted_character_may_lie_across_the_end_of_any_sample(self):
+        for encoding, options in ("utf-16", []), ("cp1252", ["--encoding", "windows-1252"]):
+            for shift in range(3):
+                with self.subTest(encoding=encoding, shift=shift):
+                    cells = {"k" * (1 + shift): "€" * 3000, **{"k%d" % i: "€" * 3000 for i in range(10)}}
+                    text = "key,value\r\n" + "".join("%s,%s\r\n" % cell for cell in cells.items())
+                    self.assertEqual(self.stored("%s_%d.csv" % (encoding[:2], shift), text.encode(encoding), *options)[1], cells)
+
+    def test_the_delimiter_and_the_header_are_found_in_a_file_with_escapes(self):
+        text = 'My report\n\nkey;value\na;"say \\"hi\\""\nb;"5\\" disk"\n'
+        self.assertEqual(self.stored("titled_escapes.csv", text, "--escape", "backslash")[1], {"a": 'say "hi"', "b": '5" disk'})
+
     def test_the_first_line_end_outside_quotes_decides_whether_a_carriage_return_ends_a_line(self):
         for i, text in enumerate(("key,value\ra,1\rb,2\r\n", "key,value\ra,1\nb,2\n", 'key,value,"x\ny"\ra,1,\rb,2,\r')):
             with self.subTest(text):

@@ -45,8 +45,8 @@ std::optional<std::string> CsvRows::find_header() {
         if (!lines_.next(line)) return "the file has no line " + std::to_string(columns_.header_line);
     const std::string_view sample = lines_.ahead(sample_bytes);
     const bool has_short_rows = columns_.doubtful == CsvColumns::Doubtful::accepted;
-    CsvLayout layout =
-        csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0, has_short_rows);
+    CsvLayout layout = csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0,
+                                  has_short_rows, CsvSplitter::assumed_escapes(columns_.has_escapes));
     if (!layout.flaw.empty()) return layout.flaw;
     splitter_.emplace(lines_, layout.delimiter, layout.blanks_between, columns_.has_escapes);
     skips_blanks_ = layout.blanks_between;

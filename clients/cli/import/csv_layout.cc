@@ -29,11 +29,12 @@ std::string_view line_at(std::string_view text) {
 }
 
 /// Returns the non-empty rows. The last row of a partial sample may be truncated, and is left out.
-std::vector<SampleRow> rows_of(std::string_view sample, bool whole, char delimiter, bool blanks_between) {
+std::vector<SampleRow> rows_of(std::string_view sample, bool whole, char delimiter, bool blanks_between,
+                               CsvRow::Escapes escapes) {
     std::vector<SampleRow> out;
     bool apart = false;
     for (std::size_t at = 0; at < sample.size() && out.size() < rows_most;) {
-        CsvRow row(delimiter, blanks_between);
+        CsvRow row(delimiter, blanks_between, escapes);
         std::size_t end = at;
         do {
             const std::string_view line = line_at(sample.substr(end));
@@ -201,7 +202,8 @@ bool is_value(std::string_view text) {
     return is_number(text) || uuid || date || mail;
 }
 
-CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool at_header, bool has_short_rows) {
+CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool at_header, bool has_short_rows,
+                     CsvRow::Escapes escapes) {
     if (const char declared = declared_delimiter(line_at(sample)))
         return {delimiter != 0 ? delimiter : declared, line_at(sample).size(), false, ""};
     std::vector<Reading> plain, titled, ragged;
@@ -210,9 +212,9 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
     for (char candidate : {',', ';', '\t', '|'}) {
         if (delimiter != 0 && candidate != ',') break;
         if (delimiter != 0) candidate = delimiter;
-        std::vector<SampleRow> rows = rows_of(sample, whole, candidate, false);
+        std::vector<SampleRow> rows = rows_of(sample, whole, candidate, false, escapes);
         const bool blanks = has_blanks_between(rows);
-        if (blanks) rows = rows_of(sample, whole, candidate, true);
+        if (blanks) rows = rows_of(sample, whole, candidate, true, escapes);
         if (rows.empty()) continue;
         table = table || is_table(rows);
         if (rows.size() > 1 && rows[0].fields.size() > 1 && rows[0].width == rows[1].width) suspected = candidate;
@@ -223,7 +225,8 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
             continue;
         }
         if (rows[0].fields.size() > 1 && (fit.mostly() || fit.delimited * 2 > fit.rows)) {
-            const bool title = !at_header && may_be_title(blanks ? rows_of(sample, whole, candidate, false) : rows);
+            const bool title =
+                !at_header && may_be_title(blanks ? rows_of(sample, whole, candidate, false, escapes) : rows);
             const char* flaw = at_header ? "" : doubt_about_header(rows, fit, title, has_short_rows);
             (fit.mostly() ? plain : ragged).push_back({{candidate, rows[0].at, blanks, flaw}, 0, fit.wholly()});
         }

@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "import/csv_row.h"
+
 namespace ashlar::cli::import {
 
 struct CsvLayout {
@@ -21,7 +23,7 @@ struct CsvLayout {
 /// header is searched for unless `at_header` says that the sample begins with it. With `has_short_rows`,
 /// rows that are shorter than the first one cast no doubt on it, if the second one begins with a value (see is_value).
 CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool at_header = false,
-                     bool has_short_rows = false);
+                     bool has_short_rows = false, CsvRow::Escapes escapes = CsvRow::Escapes::none);
 
 /// Whether the text consists of digits and numeric punctuation.
 bool is_number(std::string_view text);

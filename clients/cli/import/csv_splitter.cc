@@ -84,8 +84,8 @@ CsvSplitter::Span CsvSplitter::interpret(std::size_t at) {
     return escaped;
 }
 
-Escapes CsvSplitter::assumed_escapes() const {
-    return has_escapes_.value_or(false) ? Escapes::in_quotes : Escapes::none;
+Escapes CsvSplitter::assumed_escapes(std::optional<bool> has_escapes) {
+    return has_escapes.value_or(false) ? Escapes::in_quotes : Escapes::none;
 }
 
 CsvRow CsvSplitter::parse_line(std::string_view line) const {

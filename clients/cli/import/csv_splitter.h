@@ -46,6 +46,8 @@ public:
     std::optional<Piece> next();
     /// Whether the user or a row has shown that the file has escapes.
     bool has_escapes() const { return has_escapes_.value_or(escaped_rows_ > 0); }
+    /// The escapes to assume when looking ahead, where only the shape of a row matters.
+    static CsvRow::Escapes assumed_escapes(std::optional<bool> has_escapes);
 
 private:
     /// A row that lies ahead in the input.
@@ -67,8 +69,7 @@ private:
     Span parse(std::size_t at, CsvRow::Escapes escapes);
     Span parse_with_escapes(std::size_t at);
     Span interpret(std::size_t at);
-    /// The escapes to assume when looking ahead, where only the shape of a row matters.
-    CsvRow::Escapes assumed_escapes() const;
+    CsvRow::Escapes assumed_escapes() const { return assumed_escapes(has_escapes_); }
     CsvRow parse_line(std::string_view line) const;
     bool is_too_wide(const CsvRow& row) const;
     bool is_blank(const Span& span) const;

@@ -29,7 +29,22 @@ public:
     // iconv_open() returns the pointer -1 on failure.
     bool known() const { return reinterpret_cast<std::intptr_t>(table_) != -1; }
 
+    /// `size` may be too small for the next character, so the text is converted in blocks and handed out from there.
     std::ptrdiff_t read(char* into, std::size_t size) {
+        if (given_ == converted_.size()) {
+            converted_.resize(decoded_block_bytes);
+            const std::ptrdiff_t got = convert(converted_.data(), converted_.size());
+            converted_.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
+            given_ = 0;
+            if (got <= 0) return got;
+        }
+        const std::size_t bytes = converted_.copy(into, size, given_);
+        given_ += bytes;
+        return static_cast<std::ptrdiff_t>(bytes);
+    }
+
+private:
+    std::ptrdiff_t convert(char* into, std::size_t size) {
         while (true) {
             char* from = rest_.data();
             std::size_t left = rest_.size();
@@ -51,7 +66,6 @@ public:
         }
     }
 
-private:
     static std::ptrdiff_t failed(int why) {
         errno = why;
         return -1;
@@ -59,7 +73,9 @@ private:
 
     ByteSource source_;
     iconv_t table_;
-    std::string rest_;
+    std::string rest_;  ///< The input that has not been converted yet.
+    std::string converted_;
+    std::size_t given_ = 0;  ///< How much of `converted_` has been read.
 };
 
 /// Whether most bytes at even (`place` 0) or odd (`place` 1) offsets are zero, and none of the other bytes is.

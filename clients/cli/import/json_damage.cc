@@ -297,4 +297,13 @@ bool begins_within_record(Lines& lines, const JsonPlace& place) {
     return needs_end;
 }
 
+bool ends_nested_list(Lines& lines, const JsonPlace& place) {
+    std::size_t at = 0;
+    if (next_sign(lines, at) != ']') return false;
+    // If each record has its own line, a bracket on the next line belongs to a damaged record there.
+    if (!place.in_array) return place.shares_line || place.met_long_record;
+    while (is_among(next_sign(lines, at), "],")) ++at;
+    return is_among(next_sign(lines, at), "}\"");
+}
+
 }  // namespace ashlar::cli::import

@@ -53,6 +53,9 @@ JsonValues following_values(Lines& lines, const JsonPlace& place);
 /// check.
 bool begins_within_record(Lines& lines, const JsonPlace& place);
 
+/// Call this after a value. Returns whether a list ends here that is itself a part of something else.
+bool ends_nested_list(Lines& lines, const JsonPlace& place);
+
 /// Removes the white space at both ends.
 std::string_view json_trimmed(std::string_view text);
 

@@ -176,9 +176,11 @@ Found JsonRecords::read_value() {
     const bool is_whole = extent.is_complete && !ends_too_early(lines_, extent.bytes, place_);
     is_among_objects_ = is_among_objects_ || (awaits_bracket_ && lines_.ahead().front() == '{');
     is_cut_ = is_cut_ || (is_among_objects_ && !extent.is_complete && ends_within_object());
-    Found out = !is_whole                   ? refuse_damaged(extent)
-                : is_doubtful(extent.bytes) ? refuse("object that may be part of an earlier malformed record")
-                                            : record_in(lines_.ahead().substr(0, extent.bytes));
+    const bool is_trusted = is_whole && !is_doubtful(extent.bytes);
+    Found out = is_trusted ? record_in(lines_.ahead().substr(0, extent.bytes))
+                : is_whole ? refuse("object that may be part of an earlier malformed record")
+                           : refuse_damaged(extent);
+    follows_record_ = is_trusted && (follows_record_ || out.kind == Found::Kind::record);
     place_.shares_line = true;
     is_first_on_line_ = false;
     if (!is_whole) return out;
@@ -194,6 +196,8 @@ Found JsonRecords::read_value() {
 
 Found JsonRecords::next() {
     Found out;
+    if (follows_record_ && nested_list_line_ == 0 && ends_nested_list(lines_, place_))
+        nested_list_line_ = lines_.number();
     const bool more = skip_between();
     const std::uint64_t line = lines_.number();
     if (more) {
@@ -201,6 +205,10 @@ Found JsonRecords::next() {
     } else if (awaits_bracket_ || is_cut_ || (is_among_objects_ && lines_.last_sign() != ']')) {
         // The closing bracket may have been skipped with a damaged record, but it is then the last sign of the input.
         lines_.fail("the array has no closing bracket, so the file is probably truncated");
+    } else if (nested_list_line_ != 0) {
+        lines_.fail(
+            "the list that ends on line " + std::to_string(nested_list_line_) +
+            " is a part of a damaged record, so objects that were nested in it may have been stored as records");
     }
     if (!lines_.trouble().empty()) out = Found();
     out.line = line;

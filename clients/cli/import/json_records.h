@@ -47,6 +47,9 @@ private:
     std::uint64_t unenclosed_end_ = 0;
     std::optional<std::size_t> closing_indent_;  ///< The deepest indentation of any record's last line.
     bool follows_damage_ = false;                ///< Since the last damaged record, every value has been doubtful.
+    bool follows_record_ = false;                ///< A record has been read since the last damaged or doubtful value.
+    /// The first line on which such records turned out to be nested, when it was too late to refuse them.
+    std::uint64_t nested_list_line_ = 0;
     bool is_first_on_line_ = true;
     bool begun_ = false;
     bool awaits_bracket_ = false;    ///< An array is open, and no damaged record can have hidden its end.

@@ -73,6 +73,24 @@ TEST(JsonRecords, ALineBeyondTheLookAheadIsRefusedOnlyIfItListsObjectsOutsideAnA
     EXPECT_EQ(count_stored("[\n", ",", "\n]\n"), 6000);
 }
 
+TEST(JsonRecords, TheImportFailsAtItsEndIfRecordsTurnOutToHaveBeenNested) {
+    const auto trouble_with = [](const std::string& text) {
+        Lines lines(text_source(text), 4096);
+        JsonRecords reader(lines, "id");
+        EXPECT_EQ(std::ranges::count(all_found(reader), R"(z={"id":"z"})"), 1) << text;
+        return lines.trouble();
+    };
+    for (const char* text :
+         {R"([{"id":"a"} {"id":"in"}],"n":7},{"id":"z"}])", R"([{"id":"a"} {"id":"in"},7]},{"id":"z"}])",
+          "[\n  {\n    \"id\": \"in\"\n  }\n]\n}\n{\"id\":\"z\"}\n",
+          "{\n\"id\":\"a\"\n}\n{\n\"id\":\"in\"\n}\n]\n}\n{\n\"id\":\"z\"\n}\n"})
+        EXPECT_TRUE(trouble_with(text).contains("may have been stored as records")) << text;
+    for (const char* text :
+         {R"([{"id":"a"}],[{"id":"z"}])", "[{\"id\":\"a\"}]\n{\"id\":\"z\"}\n", "{\"id\":\"a\"}\n]}\n{\"id\":\"z\"}\n",
+          "{\"id\":\"a\"}\n{\"id\":\"in\"}]}\n{\"id\":\"z\"}\n"})
+        EXPECT_EQ(trouble_with(text), "") << text;
+}
+
 TEST(JsonRecords, ARefusalNamesWhatIsNotJson) {
     for (const auto& [text, cause] : {std::pair{R"({"a": NaN})", "NaN"},
                                       {R"({"a": -Infinity})", "Infinity"},
