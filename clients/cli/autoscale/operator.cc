@@ -98,23 +98,26 @@ const std::string& unit_name(const thrift::NodeStanding& node) {
     return node.machine.empty() ? node.name : node.machine;
 }
 
-/// Returns the value of Seen::attended, given its value at the last poll. A node that does not respond keeps its former
-/// state until it is down, because a backup survives a short pause.
-std::set<std::string> find_attended(const Session& session, const std::vector<thrift::NodeStanding>& nodes,
-                                    const std::set<std::string>& before) {
+/// Asks the former members for Seen::attended and Seen::unconfirmed. A node that does not respond stays attended if it
+/// was at the last poll, until it is down, because a backup survives a short pause.
+void ask_former_members(const Session& session, const std::set<std::string>& attended_before, Seen& seen) {
     thrift::StatusRequest request;
     request.__set_counters(true);
-    std::set<std::string> out;
-    for (const thrift::NodeStanding& node : nodes) {
-        const auto route = is_former_member(node) ? advertised_route(session, node) : std::nullopt;
-        if (!route) continue;
-        Connection<thrift::AshlarAdminClient> link(*route);
-        link.take_waiting();
-        const auto status = link.ask(Repeat::never, &thrift::AshlarAdminClient::status, request);
+    for (const thrift::NodeStanding& node : seen.nodes) {
+        if (!is_former_member(node)) continue;
         const std::string& name = unit_name(node);
-        if (status ? status->node == node.node && is_attended(*status) : before.contains(name)) out.insert(name);
+        bool is_confirmed = false;
+        if (const auto route = advertised_route(session, node)) {
+            Connection<thrift::AshlarAdminClient> link(*route);
+            link.take_waiting();
+            const auto status = link.ask(Repeat::never, &thrift::AshlarAdminClient::status, request);
+            const bool is_same = status && status->node == node.node;
+            if (status ? is_same && is_attended(*status) : attended_before.contains(name)) seen.attended.insert(name);
+            // Nodes before 0.16.0 cannot tell.
+            is_confirmed = is_same && (status->handed_over || !status->__isset.handed_over);
+        }
+        if (!is_confirmed) seen.unconfirmed.insert(name);
     }
-    return out;
 }
 
 std::string find_only_contact(const Session& session, const Seen& seen) {
@@ -212,7 +215,8 @@ std::optional<std::vector<Step>> Operator::decide() {
         seen_ = std::move(*seen);
         for (const thrift::ChangeRingResponse& answer : answers) add_names(answer, seen_);
         if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
-        if (!seen_.moves) seen_.attended = attended_ = find_attended(session_, seen_.nodes, attended_);
+        ask_former_members(session_, attended_, seen_);
+        attended_ = seen_.attended;
         machines_ = WholeMachines(seen_);
         only_contact_ = find_only_contact(session_, seen_);
         Autoscale decided = next_;

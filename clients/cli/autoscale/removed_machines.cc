@@ -52,6 +52,7 @@ void RemovedMachines::look(const Seen& seen, const std::set<std::string>& awaite
     for (const thrift::NodeStanding& node : seen.nodes) {
         const std::string& name = node.name;
         if (!is_former_member(node) || !is_own_name(node) || force_removed_.contains(name)) continue;
+        if (seen.unconfirmed.contains(name)) continue;
         if (!awaited.contains(name) && !is_in_use(seen, name) && !releases_.contains(name))
             record_.unreleased.try_emplace(name);
     }
@@ -132,6 +133,18 @@ std::vector<std::string> RemovedMachines::troubles(const Seen& seen, const std::
     for (const std::string& name : left_to_operator)
         out.push_back("has not released " + name +
                       ", because its disks may hold data of a force-removed node: release the machine yourself");
+    for (const thrift::NodeStanding& node : seen.nodes) {
+        const std::string& name = node.name;
+        if (!is_former_member(node) || !is_own_name(node) || !is_in(node, datacentre) || is_in_use(seen, name))
+            continue;
+        const bool is_handled = left_to_operator.contains(name) || record_.removals.contains(name) ||
+                                record_.unreleased.contains(name) || releases_.contains(name);
+        if (seen.unconfirmed.contains(name) && !is_handled)
+            out.push_back(
+                "has not released " + name +
+                ", which is not a member but has not confirmed that it handed over its data: check that node, and "
+                "release its machine yourself");
+    }
     for (const auto& [name, where] : record_.unreleased)
         if (seen.attended.contains(name) && lies_in(where, datacentre))
             out.push_back("keeps the machine of " + name +

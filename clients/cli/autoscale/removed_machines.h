@@ -36,8 +36,8 @@ public:
     void decommissioned(const std::string& node) { record_.removals.insert(node); }
     /// Records that the node's forced removal has been committed. The operator decides what happens to its machine.
     void force_removed(const std::string& node, std::int64_t now);
-    /// Finds the nodes that have left, including those that an operator has removed. `awaited` names the machines that
-    /// any autoscaler has requested, and that have no node yet.
+    /// Finds the nodes that have left, including those that an operator has removed if they confirm it. `awaited` names
+    /// the machines that any autoscaler has requested, and that have no node yet.
     void look(const Seen& seen, const std::set<std::string>& awaited, std::int64_t now);
     /// Returns the machines to release now: those whose nodes have left, hold no hints and are not in use, and those
     /// whose release must be repeated. Call this after look().

@@ -39,6 +39,9 @@ struct Seen {
     /// The machines of which a node was ever force-removed. The autoscaler neither requests nor releases a machine of
     /// such a name, because its disks may hold the last copy of some writes, even if a new node has run on it since.
     std::set<std::string> force_removed = {};
+    /// The names of the nodes, or of their machines, that are no longer members but have not confirmed that they have
+    /// handed over their data. A restore from snapshots leaves such nodes behind.
+    std::set<std::string> unconfirmed = {};
 };
 
 /// Whether a program other than the one that has asked for this status is connected to the node's admin port. A backup

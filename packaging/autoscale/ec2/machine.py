@@ -75,6 +75,8 @@ class Machine:
             launch = self._recorded()
             # These are listed before the swap, so that none of them can belong to a later launch.
             others = [one for one in self._instances.tagged() if not one.has_ended and not (launch and one.token == launch.token)]
+            if created_after and not launch:
+                self._refuse_unrecorded_instances(set())
             if launch and launch.delivered and not launch.removing and launch.requested_at < created_after:
                 self._refuse_older_instance(launch)
             condemned = launch and dataclasses.replace(launch, removing=True)

@@ -125,6 +125,28 @@ TEST(AutoscaleReleases, EveryReleaseOfAMachineThatNeverJoinedSaysWhenItWasFirstR
     }
 }
 
+TEST(AutoscaleReleases, ANodeThatSomebodyElseHasRemovedIsReleasedOnlyIfItConfirmsItsHandover) {
+    enum class Then { confirms, goes_down, was_own_removal };
+    for (const Then then : {Then::confirms, Then::goes_down, Then::was_own_removal}) {
+        East east(4);
+        east.seen.nodes[3].member = false;
+        east.seen.nodes[3].epoch = east.seen.epoch = 2;
+        east.seen.unconfirmed = {"east-4"};
+        east.set_advice("steady", 3, 3);
+        Autoscale scale({.most = 5, .adds = true, .returns = true});
+        for (std::int64_t now = 0; now < 7200; now += 15) ASSERT_EQ(sentences(scale.next(east.seen, now)), "");
+        EXPECT_TRUE(scale.troubles(east.seen, 7200)["east"].contains("has not released east-4"));
+        if (then == Then::goes_down) east.seen.nodes[3].state = "down";
+        if (then == Then::was_own_removal)
+            scale.leaves("east-4");
+        else
+            east.seen.unconfirmed.clear();
+        EXPECT_EQ(sentences(scale.next(east.seen, 7215)),
+                  then == Then::goes_down ? "" : "east-4 has left the cluster\n");
+        EXPECT_TRUE(scale.troubles(east.seen, 7215).empty());
+    }
+}
+
 TEST(AutoscaleReleases, AForceRemovedNodeThatRunsAgainIsNotReleasedWithOrWithoutItsData) {
     for (const bool has_data : {false, true}) {
         East east(4);
