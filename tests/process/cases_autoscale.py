@@ -287,20 +287,17 @@ class AutoscaleOfFourNodes(ScalingCluster):
         self.assertIn("n3 is down: replacing it with node-1\nn3 has been force-removed. Release its machine", said())
         self.assertNotIn("node-2", said())
 
+    def change(self, *words):
+        wait_until("a plan", lambda: Cli(self.cluster.daemons[0])("cluster", "plan", *words).returncode == 0)
+        self.ashlar("cluster", "commit", json.loads(self.ashlar("--json", "cluster", "plan", *words))["plan"])
+        wait_until("rebalancing", lambda: not json.loads(self.ashlar("--json", "cluster", "status")).get("plan"), 3 * PATIENCE_S)
+
     def test_an_autoscaler_that_starts_after_a_forced_removal_neither_requests_nor_releases_that_name(self):
         def machine(action):
             subprocess.run([SCRIPT, action], env={**self.environment, "ASHLAR_NODE": "node-1"}, check=action == "add")
 
-        def settle():
-            wait_until("rebalancing", lambda: not json.loads(self.ashlar("--json", "cluster", "status")).get("plan"), 3 * PATIENCE_S)
-
         def is_gone():
             return all(node.state == "down" for node in self.cluster.status(0).nodes if not node.member)
-
-        def change(*words):
-            wait_until("a plan", lambda: Cli(self.cluster.daemons[0])("cluster", "plan", *words).returncode == 0)
-            self.ashlar("cluster", "commit", json.loads(self.ashlar("--json", "cluster", "plan", *words))["plan"])
-            settle()
 
         def requested():
             said = self.run_autoscale("--min-nodes", "6", "--max-nodes", "6", "--scale-up-after", "5s", "--machine-time", "0s", "--every", "1",
@@ -311,17 +308,17 @@ class AutoscaleOfFourNodes(ScalingCluster):
 
         self.addCleanup(machine, "remove")
         machine("add")
-        change("--join", "node-1")
+        self.change("--join", "node-1")
         machine("remove")
-        change("--dead", "node-1")
+        self.change("--dead", "node-1")
         for daemon in self.cluster.daemons:
             daemon.kill()
         for daemon in self.cluster.daemons:
             daemon.start()
         self.assertEqual(requested(), "node-2")
         machine("add")
-        change("--join", "node-1")
-        change("--leave", "node-1")
+        self.change("--join", "node-1")
+        self.change("--leave", "node-1")
         said = self.run_autoscale("--min-nodes", "5", "--max-nodes", "6", "--every", "1", "--remove-command", "true")
         wait_until("the report", lambda: "has not released node-1" in said())
         self.end_autoscale()
@@ -329,6 +326,16 @@ class AutoscaleOfFourNodes(ScalingCluster):
         machine("remove")
         wait_until("the node to be down", is_gone)
         self.assertEqual(requested(), "node-2")
+
+    def test_the_machine_of_a_node_that_an_operator_has_decommissioned_is_released(self):
+        environment = {**self.environment, "ASHLAR_NODE": "node-1"}
+        self.addCleanup(subprocess.run, [SCRIPT, "remove"], env=environment, check=False)
+        subprocess.run([SCRIPT, "add"], env=environment, check=True)
+        self.change("--join", "node-1")
+        self.change("--leave", "node-1")
+        said = self.run_autoscale("--min-nodes", "5", "--max-nodes", "5", "--every", "1", "--remove-command", shlex.quote(SCRIPT) + " remove")
+        wait_until("the release", lambda: "the remove command for node-1 ended with exit code 0" in said())
+        self.assertFalse(os.path.exists(self.workspace.file("nodes/node-1")))
 
     def test_nobody_is_told_to_release_a_dead_node_that_holds_the_last_copy(self):
         self.ashlar("table", "create", "single", "--replicas", "1")
