@@ -79,11 +79,14 @@ std::size_t nested_bytes(Lines& lines, bool follows_comma) {
 struct FirstLine {
     char first = 0, last = 0, before_last = 0;  ///< These ignore white space.
     std::size_t open_lists = 0;
+    JsonScan scan;  ///< Up to the first error, this shows which brackets are only text.
 
     void add(char c) {
+        scan.consume({&c, 1});
         if (c == ' ' || c == '\t' || c == '\r') return;
         if (first == 0) first = c;
         before_last = std::exchange(last, c);
+        if (scan.is_in_string()) return;
         if (c == '[') ++open_lists;
         if (c == ']' && open_lists > 0) --open_lists;
     }
@@ -103,6 +106,7 @@ bool skip_within_line(Lines& lines, const JsonPlace& place, FirstLine& line) {
             const std::size_t nested = nested_bytes(lines, line.last == ',');
             if (nested == 0) return true;
             lines.take(nested);
+            line.add('{');
             line.add('}');
             continue;
         }

@@ -23,6 +23,8 @@ public:
     /// Consumes bytes until the value is complete or malformed. Returns the number of bytes that belong to it.
     std::size_t consume(std::string_view bytes);
     State state() const { return state_; }
+    /// Whether the input is well formed so far, and ends within a string.
+    bool is_in_string() const { return state_ == State::more && in_text_; }
 
 private:
     enum class Wants { value, value_or_end, name, name_or_end, colon, comma_or_end };

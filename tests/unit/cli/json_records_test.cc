@@ -91,6 +91,12 @@ TEST(JsonRecords, TheImportFailsAtItsEndIfRecordsTurnOutToHaveBeenNested) {
         EXPECT_EQ(trouble_with(text), "") << text;
 }
 
+TEST(JsonRecords, NeitherAScalarNorABracketInAStringHidesThatAnObjectIsNested) {
+    for (const char* text :
+         {"{\n\"id\":\"in\"\n},\nnull\n]\n}\n", R"([{"id":"a"},{"id":"b","l":["a]b",{"id":"in"},{"id,{"id":"c"}])"})
+        EXPECT_EQ(std::ranges::count(read_json(text, "id"), R"(in={"id":"in"})"), 0) << text;
+}
+
 TEST(JsonRecords, ARefusalNamesWhatIsNotJson) {
     for (const auto& [text, cause] : {std::pair{R"({"a": NaN})", "NaN"},
                                       {R"({"a": -Infinity})", "Infinity"},
