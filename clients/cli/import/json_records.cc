@@ -154,12 +154,11 @@ bool JsonRecords::is_doubtful(std::size_t bytes) {
     if (lines_.number() == doubt_.line || lines_.offset() < doubt_.end_offset || place_.indent > doubt_.indent)
         return true;
     // Only the text after an object can show that it is nested. Looking ahead is worthwhile after a damaged record, if
-    // the object ends further to the right than any record so far, and if it looks like an element without an array.
-    const bool has_comma = !place_.in_array && lines_.peek_line(bytes, 1) == ",";
+    // the object ends further to the right than any record so far, and if it spans lines outside an array.
     const std::string_view value = lines_.ahead().substr(0, bytes);
-    const std::size_t usual_indent = closing_indent_.value_or(place_.in_array ? place_.indent : 0);
     const bool is_suspect =
-        follows_damage_ || closing_indent(value) > usual_indent || (has_comma && value.contains('\n'));
+        follows_damage_ ||
+        (place_.in_array ? closing_indent(value) > closing_indent_.value_or(place_.indent) : value.contains('\n'));
     follows_damage_ = false;
     if (!is_suspect || lines_.offset() < unenclosed_end_) return false;
     const JsonValues values = following_values(lines_, place_);

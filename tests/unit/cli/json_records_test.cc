@@ -83,7 +83,7 @@ TEST(JsonRecords, TheImportFailsAtItsEndIfRecordsTurnOutToHaveBeenNested) {
     for (const char* text :
          {R"([{"id":"a"} {"id":"in"}],"n":7},{"id":"z"}])", R"([{"id":"a"} {"id":"in"},7]},{"id":"z"}])",
           "[\n  {\n    \"id\": \"in\"\n  }\n]\n}\n{\"id\":\"z\"}\n",
-          "{\n\"id\":\"a\"\n}\n{\n\"id\":\"in\"\n}\n]\n}\n{\n\"id\":\"z\"\n}\n"})
+          "[\n{\n\"id\":\"a\"\n},\n{\n\"id\":\"in\"\n}\n]\n},\n{\n\"id\":\"z\"\n}\n]\n"})
         EXPECT_TRUE(trouble_with(text).contains("may have been stored as records")) << text;
     for (const char* text :
          {R"([{"id":"a"}],[{"id":"z"}])", "[{\"id\":\"a\"}]\n{\"id\":\"z\"}\n", "{\"id\":\"a\"}\n]}\n{\"id\":\"z\"}\n",
@@ -92,8 +92,9 @@ TEST(JsonRecords, TheImportFailsAtItsEndIfRecordsTurnOutToHaveBeenNested) {
 }
 
 TEST(JsonRecords, NeitherAScalarNorABracketInAStringHidesThatAnObjectIsNested) {
-    for (const char* text :
-         {"{\n\"id\":\"in\"\n},\nnull\n]\n}\n", R"([{"id":"a"},{"id":"b","l":["a]b",{"id":"in"},{"id,{"id":"c"}])"})
+    for (const char* text : {"{\n\"id\":\"in\"\n},\nnull\n]\n}\n", "{\n\"id\":\"in\"\n}\n ,\nnull\n]\n}\n",
+                             "{\n\"id\":\"a\"\n}\n{\n\"id\":\"in\"\n}\n]\n}\n{\n\"id\":\"z\"\n}\n",
+                             R"([{"id":"a"},{"id":"b","l":["a]b",{"id":"in"},{"id,{"id":"c"}])"})
         EXPECT_EQ(std::ranges::count(read_json(text, "id"), R"(in={"id":"in"})"), 0) << text;
 }
 
