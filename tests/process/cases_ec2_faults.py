@@ -459,7 +459,8 @@ class CloudScriptExitCodes(Configured):
             self.assertIn(last, calls[-1])
 
     def test_cloud_node_deletes_a_machine_that_never_joined_only_if_it_is_known_to_be_newer_than_its_request(self):
-        for created, is_deleted in (', "created": 1000', True), (', "created": 999', False), (', "created": 1700000000000', False), ("", False):
+        for created, is_deleted in ((', "created": 1000', True), (', "created": 999', False), (', "created": 1700000000000', False), ("", False),
+                                    (', "created": 999, "ip": {"created": 1001}', False)):
             done, calls = self.run_script("cloud-node", "remove", "curl", "echo '{\"id\": \"m7\"%s}'" % created, ASHLAR_CREATED_AFTER="1000")
             self.assertEqual((done.returncode == 0, "DELETE" in calls[-1]), (is_deleted, is_deleted), done.stderr)
 

@@ -167,7 +167,9 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
         // A broken machine is one whose node never appeared. If the broken machines use up the rest of --max-nodes,
         // request one of their names again instead of a new name. The add command then starts a machine only if the
         // operator has stopped the broken one, so the limit is never exceeded.
-        const std::vector<std::string> broken = machines_.unreturned(advice.datacentre);
+        std::vector<std::string> broken = machines_.unreturned(advice.datacentre);
+        // `lack.machines` already allows for those on which a former member is running.
+        for (const std::string& idle : find_idle(seen, advice.datacentre, {})) std::erase(broken, idle);
         if (waiting + coming + broken.size() >= lack.machines) {
             name = broken.front();
             if (machines_.is_given_back(name) || is_reserved(seen, name) || seen.others.requested.contains(name)) break;

@@ -125,6 +125,26 @@ TEST(AutoscaleReleases, EveryReleaseOfAMachineThatNeverJoinedSaysWhenItWasFirstR
     }
 }
 
+TEST(AutoscaleReleases, AForgottenMachineThatRunsCountsOnceTowardsTheLimit) {
+    East east(3);
+    east.set_advice("short", 3, 4);
+    Autoscale scale({.most = 5, .adds = true, .returns = true});
+    std::vector<std::string> requested;
+    for (std::int64_t now = 0; now < 1500; now += 15) {
+        for (const Step& step : scale.next(east.seen, now)) {
+            if (step.kind == Kind::remove) scale.returned(step.nodes.at(0), false, now);
+            if (step.kind != Kind::add) continue;
+            requested.push_back(step.nodes.at(0));
+            (void)scale.added(step.nodes.at(0), true, "", now);
+        }
+        if (now > 0) continue;
+        east.add("east-4", false).epoch = east.seen.epoch = 2;
+        east.seen.advice[0].waiting.clear();
+        east.seen.unconfirmed = {"east-4"};
+    }
+    EXPECT_EQ(requested, (std::vector<std::string>{"east-4", "east-5"}));
+}
+
 TEST(AutoscaleReleases, ANodeThatSomebodyElseHasRemovedIsReleasedOnlyIfItConfirmsItsHandover) {
     enum class Then { confirms, goes_down, was_own_removal };
     for (const Then then : {Then::confirms, Then::goes_down, Then::was_own_removal}) {
