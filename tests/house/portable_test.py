@@ -26,8 +26,8 @@ class Requirements(unittest.TestCase):
     def build(self, name: str, function: str, *options: str) -> None:
         """Builds a file that calls this function."""
         source = f"void {function}(void); void calls_{name.partition('.')[0]}(void) {{ {function}(); }}"
-        subprocess.run(["gcc", "-w", "-fPIC", "-fno-builtin", "-x", "c", "-", "-x", "none", "-o", name, *options], input=source, text=True,
-                       cwd=self.directory, check=True)
+        subprocess.run(["gcc", "-w", "-fPIC", "-fno-builtin", "-Wl,--enable-new-dtags", "-x", "c", "-", "-x", "none", "-o", name, *options],
+                       input=source, text=True, cwd=self.directory, check=True)
 
     def check(self) -> tuple[int, str]:
         done = subprocess.run([sys.executable, PORTABLE / "requirements.py", "check", self.directory], capture_output=True, text=True, check=False)
