@@ -65,7 +65,9 @@ TEST(JsonRecords, ALineBeyondTheLookAheadIsRefusedOnlyIfItListsObjectsOutsideAnA
     const auto count_stored = [&](const std::string& before, const char* between, const char* after) {
         std::string text = before + object;
         for (int i = 1; i < 6000; ++i) text += between + object;
-        return std::ranges::count(read_json(text + after, "id"), "in=" + object);
+        Lines lines(text_source(text + after, 65'536), 4096);
+        JsonRecords reader(lines, "id");
+        return std::ranges::count(all_found(reader), "in=" + object);
     };
     EXPECT_EQ(count_stored("", ",", "]}\n"), 0);
     EXPECT_EQ(count_stored("", "", "\n"), 6000);
