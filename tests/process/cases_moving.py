@@ -18,6 +18,11 @@ def counter(daemon, name):
         return next(int(fact.text) for fact in operator.status(admin.StatusRequest(counters=True)).counters if fact.name == name)
 
 
+def entries_on(daemon):
+    with Operator(daemon.admin_port) as operator:
+        return next(int(fact.text) for fact in operator.status(admin.StatusRequest()).engine if fact.name == "entries_estimate")
+
+
 def put_all(cluster, keys, value=value_of):
     with cluster.store(0) as store:
         for at in range(0, len(keys), 100):
@@ -28,7 +33,7 @@ def put_all(cluster, keys, value=value_of):
 
 class BesideWrites(ChangingCluster):
     def test_anti_entropy_does_not_have_to_bring_the_writes_that_are_made_during_a_move(self):
-        before = [b"before-%04d" % number for number in range(500)]
+        before = [b"before-%04d" % number for number in range(2000)]
         during = [b"during-%04d" % number for number in range(6000)]
         put_all(self.cluster, before)
         joining, absent = self.add_node("n4"), self.add_node("n5")
@@ -36,7 +41,10 @@ class BesideWrites(ChangingCluster):
         # The move cannot end while n5 is down, and n5 must cost the clients nothing.
         absent.kill()
         self.ashlar("cluster", "commit", planned["plan"])
-        wait_until("n4 has begun to receive", lambda: counter(joining, "repair_entries_fetched") > 0)
+        # n4 is a replica of three fifths of the keys. Its first transfer of a partition includes all that was written until then,
+        # and may be delayed by a request to n5, so the writes begin only when those transfers are nearly complete.
+        share = len(before) * 3 // 5
+        wait_until("n4 has most of the earlier keys", lambda: entries_on(joining) > share * 0.9)
         put_all(self.cluster, during)
         self.assertEqual(self.cluster.hints_owed_by(0, 1, 2), 0)
 
@@ -44,8 +52,7 @@ class BesideWrites(ChangingCluster):
         self.addCleanup(traffic.join)
         absent.start()
         self.wait_moved("five nodes share the data")
-        # n4 is a replica of three fifths of the keys.
-        self.assertLess(counter(joining, "repair_entries_fetched"), len(before) + len(during) // 5)
+        self.assertLess(counter(joining, "repair_entries_fetched"), share + len(during) // 5)
         self.assertGreater(counter(joining, COPIES_STORED), len(during) // 5)
 
         self.change("--leave", "n4", "--leave", "n5")
