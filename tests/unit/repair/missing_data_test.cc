@@ -321,6 +321,26 @@ TEST_F(MissingData, TwoEmptyReplicasBothFetchTheirDataThemselves) {
     EXPECT_EQ(cluster_->said("push_entries"), pushed);
 }
 
+TEST_F(MissingData, ARangeIsNotFetchedAgainFromAReplicaThatHasJustReceivedIt) {
+    fill();
+    // Node 2 seems to be rebuilt too. Its hashes show a single key, but it has all of them when it is asked to send it.
+    bool has_sent = false;
+    change_ = [&](std::uint32_t from, wire::Message& message) {
+        if (auto* gossip = std::get_if<wire::GossipDelta>(&message))
+            for (wire::RosterEntry& entry : gossip->entries)
+                if (entry.node == NodeId{2}) entry.refilling_milli = 1000;
+        if (from != 2) return;
+        has_sent = has_sent || std::holds_alternative<wire::FetchResponse>(message);
+        if (auto* hashes = std::get_if<wire::HashResponse>(&message); hashes != nullptr && !has_sent)
+            for (wire::PieceSum& piece : hashes->pieces) piece = wire::PieceSum{1, 1, 1};
+    };
+    wipe();
+    rebuild();
+    ASSERT_TRUE(has_sent);
+    expect_rebuilt();
+    EXPECT_LT(fetched(), keys + keys / 5);
+}
+
 TEST_F(MissingData, AWriteInFlightCausesNoScan) {
     ClusterOptions options;
     options.limits.keys_per_bucket = 200;

@@ -22,6 +22,7 @@ void FetchEntries::go_on(const port::Turn& turn) {
         return tools_.requests.later(turn, next_page_at_ - turn.now.steady,
                                      [self = shared_from_this()](const port::Turn& later) { self->go_on(later); });
     if (!fetched_ || is_complete()) return finish(turn, fetched_);
+    if (entries_left_ == 0) return at_limit_(turn);
     if (keys_to_load_ != 0) open_load();
     ++steps_running_;
     request_page(turn);
@@ -47,8 +48,8 @@ void FetchEntries::request_page(const port::Turn& turn) {
         return tools_.requests.later(turn, next_page_at_ - turn.now.steady,
                                      [self = shared_from_this()](const auto& later) { self->request_page(later); });
     const bool is_loading = load_ != nullptr && entry_bytes_ != 0;
-    const std::size_t window =
-        is_loading ? tools_.transfers.window_of_load(peer_, entry_bytes_) : tools_.transfers.window(peer_);
+    const std::size_t window = is_loading ? tools_.transfers.window_of_load(peer_, entry_bytes_)
+                                          : std::min<std::uint64_t>(tools_.transfers.window(peer_), entries_left_);
     wire::FetchRequest ask;
     ask.epoch = task_->epoch;
     ask.table = task_->table;
@@ -158,6 +159,7 @@ void FetchEntries::apply(const port::Turn& turn, const std::shared_ptr<FetchedPa
         });
     }
     task_->last_fetched = *applied;
+    entries_left_ -= std::min<std::uint64_t>(entries_left_, page->writes().size());
     task_->tally.entries_fetched += page->writes().size();
     task_->tally.bytes_fetched += page->bytes();
     for (const auto& [key, entry] : page->writes()) {

@@ -9,6 +9,7 @@
 // are fetched again and applied. Event loop only.
 #pragma once
 
+#include <limits>
 #include <optional>
 
 #include "kit/bytes.h"
@@ -28,6 +29,12 @@ public:
 
     /// Allows bulk loads for a single range in which the peer has this many keys. Call it before go_on().
     void allow_loads(std::uint64_t keys) { keys_to_load_ = keys; }
+    /// Stops after this many entries, and then calls `at_limit` instead of `done` if more may follow. Call it before
+    /// go_on(), and not together with allow_loads().
+    void limit(std::uint64_t entries, std::function<void(const port::Turn&)> at_limit) {
+        entries_left_ = entries;
+        at_limit_ = std::move(at_limit);
+    }
     void go_on(const port::Turn& turn);
 
 private:
@@ -57,6 +64,8 @@ private:
     std::uint32_t peer_pressure_milli_ = 0;
     Result<void> fetched_;  ///< The first failure of the peer or of its pages.
     unsigned steps_running_ = 0;
+    std::uint64_t entries_left_ = std::numeric_limits<std::uint64_t>::max();
+    std::function<void(const port::Turn&)> at_limit_;
 
     std::uint64_t keys_to_load_ = 0;  ///< This is 0 if pages are applied.
     std::size_t entry_bytes_ = 0;     ///< The average size of an entry, once a page has been opened.

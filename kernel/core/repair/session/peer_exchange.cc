@@ -13,8 +13,10 @@ namespace {
 constexpr std::uint64_t few_keys = 2000;
 /// A range is split into at most this many ranges at a time.
 constexpr std::size_t cut_most = 64;
-/// The hashes of a bucket are compared again up to this many times before it is scanned.
+/// The hashes of a range are compared again up to this many times before it is split or scanned.
 constexpr unsigned rechecks_most = 3;
+/// A peer that reports few keys may have twice as many, and this many more, by the time that they are collected.
+constexpr std::uint64_t collect_margin = 64;
 
 std::vector<TokenRange> tokens_of(std::span<const DifferingPiece> pieces) {
     std::vector<TokenRange> out;
@@ -97,7 +99,7 @@ void PeerExchange::next(const port::Turn& turn) {
         if (remedy == Remedy::recheck) return compare(turn, tokens_of(pieces), piece.rechecks + 1);
         if (remedy == Remedy::spare || remedy == Remedy::collect) task_->spared = peer_;
         if (remedy == Remedy::spare) continue;
-        if (remedy == Remedy::collect) return fetch(turn, tokens_of(pieces), nullptr, then_next());
+        if (remedy == Remedy::collect) return collect(turn, pieces);
         if (remedy == Remedy::fetch && !task_->dry_run) return stream(turn, std::move(pieces));
         for (const DifferingPiece& one : pieces) task_->differ(peer_, std::max(one.mine, one.theirs));
         if (!task_->dry_run) return give(turn, tokens_of(pieces), nullptr);
@@ -112,7 +114,7 @@ PeerExchange::Remedy PeerExchange::remedy_for(const DifferingPiece& piece) const
         return Remedy::fetch;
     if (2 * piece.theirs < piece.mine && may_spare_peer()) {
         if (!is_missing || piece.theirs == 0) return Remedy::spare;
-        if (piece.theirs <= few_keys) return Remedy::collect;
+        if (piece.theirs <= few_keys && piece.rechecks < rechecks_most) return Remedy::collect;
     }
     if (piece.theirs == 0) return Remedy::give;
     // A very small bucket is scanned in less time than a round trip takes.
@@ -124,9 +126,9 @@ PeerExchange::Remedy PeerExchange::remedy_for(const DifferingPiece& piece) const
 /// Returns `piece` and all other ranges that need the same remedy, in order, so that one request can cover them.
 std::vector<DifferingPiece> PeerExchange::with_alike(const DifferingPiece& piece, Remedy remedy) {
     std::vector<DifferingPiece> out{piece};
+    const bool counts_rechecks = remedy == Remedy::recheck || remedy == Remedy::collect;
     std::erase_if(left_, [&](const DifferingPiece& other) {
-        if (remedy_for(other) != remedy || (remedy == Remedy::recheck && other.rechecks != piece.rechecks))
-            return false;
+        if (remedy_for(other) != remedy || (counts_rechecks && other.rechecks != piece.rechecks)) return false;
         out.push_back(other);
         return true;
     });
@@ -170,6 +172,18 @@ void PeerExchange::stream(const port::Turn& turn, std::vector<DifferingPiece> pi
     };
     const auto fetching = std::make_shared<FetchEntries>(*this, std::move(ranges), nullptr, std::move(then));
     if (may_load) fetching->allow_loads(keys);
+    fetching->go_on(turn);
+}
+
+/// Fetches the few entries that a filling peer has in these ranges. If it has far more than it reported, it has
+/// received the ranges in the meantime, and comparing them again is cheaper than fetching what this node already holds.
+void PeerExchange::collect(const port::Turn& turn, const std::vector<DifferingPiece>& pieces) {
+    std::uint64_t keys = 0;
+    for (const DifferingPiece& piece : pieces) keys += piece.theirs;
+    const auto fetching = std::make_shared<FetchEntries>(*this, tokens_of(pieces), nullptr, then_next());
+    fetching->limit(2 * keys + collect_margin, [self = shared_from_this(), pieces](const port::Turn& later) {
+        self->compare(later, tokens_of(pieces), pieces.front().rechecks + 1);
+    });
     fetching->go_on(turn);
 }
 
@@ -243,16 +257,13 @@ void PeerExchange::compare_token_hashes(const port::Turn& turn, const DifferingP
 /// Fetches and merges the tokens that only the peer has or that differ. Then sends what the peer still lacks.
 void PeerExchange::exchange(const port::Turn& turn, const Difference& found) {
     seen_.clear();
-    fetch(turn, ranges_of(found.only_theirs, found.both), &seen_,
-          [self = shared_from_this(), pieces = ranges_of(found.only_mine, found.both)](const port::Turn& later,
-                                                                                       const Result<void>& outcome) {
-              if (!outcome) return self->end(later, outcome);
-              self->give(later, pieces, &self->seen_);
-          });
-}
-
-void PeerExchange::fetch(const port::Turn& turn, std::vector<TokenRange> pieces, Seen* seen, Done then) {
-    std::make_shared<FetchEntries>(*this, std::move(pieces), seen, std::move(then))->go_on(turn);
+    auto then = [self = shared_from_this(), pieces = ranges_of(found.only_mine, found.both)](
+                    const port::Turn& later, const Result<void>& outcome) {
+        if (!outcome) return self->end(later, outcome);
+        self->give(later, pieces, &self->seen_);
+    };
+    std::make_shared<FetchEntries>(*this, ranges_of(found.only_theirs, found.both), &seen_, std::move(then))
+        ->go_on(turn);
 }
 
 void PeerExchange::give(const port::Turn& turn, std::vector<TokenRange> pieces, const Seen* seen) {

@@ -60,6 +60,7 @@ private:
     std::vector<DifferingPiece> with_alike(const DifferingPiece& piece, Remedy remedy);
     void descend(const port::Turn& turn, const DifferingPiece& piece);
     void stream(const port::Turn& turn, std::vector<DifferingPiece> pieces);
+    void collect(const port::Turn& turn, const std::vector<DifferingPiece>& pieces);
     void compare(const port::Turn& turn, std::vector<TokenRange> pieces, unsigned rechecks = 0);
     void compare_tokens(const port::Turn& turn, const DifferingPiece& piece);
     void compare_token_hashes(const port::Turn& turn, const DifferingPiece& piece, const HashReport& mine,
@@ -67,7 +68,6 @@ private:
     /// Computes this node's hashes, then requests those of the peer.
     void sum_up(const port::Turn& turn, HashRequest request, OnHashes on_hashes);
     void exchange(const port::Turn& turn, const Difference& found);
-    void fetch(const port::Turn& turn, std::vector<TokenRange> pieces, Seen* seen, Done then);
     void give(const port::Turn& turn, std::vector<TokenRange> pieces, const Seen* seen);
 
     std::vector<DifferingPiece> left_;  ///< The differing ranges that remain. The last is compared first.
