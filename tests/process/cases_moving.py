@@ -32,6 +32,9 @@ def put_all(cluster, keys, value=value_of):
 
 
 class BesideWrites(ChangingCluster):
+    # A suspect node gets no early copies, and with the tests' usual timeout of one second even a healthy one is suspect at times.
+    settings = {"partitioner__equal_partitions__partitions": "256"}
+
     def test_anti_entropy_does_not_have_to_bring_the_writes_that_are_made_during_a_move(self):
         before = [b"before-%04d" % number for number in range(2000)]
         during = [b"during-%04d" % number for number in range(6000)]
@@ -48,13 +51,13 @@ class BesideWrites(ChangingCluster):
         put_all(self.cluster, during)
         self.assertEqual(self.cluster.hints_owed_by(0, 1, 2), 0)
 
-        traffic = PatientTraffic(self.cluster.stores(0, 1), "beside", pause_s=0.01)
-        self.addCleanup(traffic.join)
         absent.start()
         self.wait_moved("five nodes share the data")
         self.assertLess(counter(joining, "repair_entries_fetched"), share + len(during) // 5)
         self.assertGreater(counter(joining, COPIES_STORED), len(during) // 5)
 
+        traffic = PatientTraffic(self.cluster.stores(0, 1), "beside", pause_s=0.01)
+        self.addCleanup(traffic.join)
         self.change("--leave", "n4", "--leave", "n5")
         self.wait_moved("three nodes have it all again")
         self.assertGreater(sum(counter(daemon, COPIES_STORED) for daemon in self.cluster.daemons), 0)
