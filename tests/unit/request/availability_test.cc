@@ -297,6 +297,28 @@ TEST_F(Availability, AStrictOverwriteNeedsOnlyAsManyReplicasAsItsWrite) {
     EXPECT_FALSE(cluster->call(1, read).ok());
 }
 
+TEST_F(Availability, AStrictOverwriteReadsInAnotherDataCentreIfItsWriteCountsThere) {
+    for (const bool is_detected : {true, false}) {
+        cluster.emplace(ClusterOptions{2, 2, "dotted_version_vector", 2});
+        port::CreateTable wanted = new_table("near");
+        wanted.table.read = Consistency{Level::local_quorum, 0};
+        wanted.table.write = Consistency{Level::quorum, 0};
+        wanted.table.owners_only = true;
+        cluster->at(1).ask({wanted, cluster->at(1).now.steady + seconds(10)});
+        cluster->run(seconds(3));
+        port::Request old_put = overwriting("old"), new_put = overwriting("new"), read = get();
+        old_put.table = new_put.table = read.table = "near";
+        ASSERT_TRUE(cluster->call(3, old_put).ok());
+        if (is_detected)
+            cluster->lose({2});
+        else
+            hang({2});
+        EXPECT_TRUE(cluster->call(1, new_put).ok()) << is_detected;
+        EXPECT_FALSE(cluster->call(1, read).ok());
+        EXPECT_EQ(cluster->call(3, read).value(), "new");
+    }
+}
+
 TEST_F(Availability, AStrictReadExtendsATtlWithTheQuorumOfTheTable) {
     start();
     port::CreateTable wanted = new_table("sessions");

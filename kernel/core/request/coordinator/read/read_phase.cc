@@ -34,6 +34,19 @@ std::optional<Quorum> as_write_quorum(const Operation& op, const tables::ServedT
     return quorum;
 }
 
+/// Removes and returns a candidate that would help the write's quorum. If the table's read level is local and its write
+/// level is not, that is a replica in another data centre, for which the read's own quorum has no use.
+std::optional<tables::Target> next_candidate_for_write(Operation& op, const tables::ServedTable& table) {
+    const std::optional<Quorum> quorum = as_write_quorum(op, table);
+    const auto found = std::ranges::find_if(op.candidates, [&](const tables::Target& target) {
+        return quorum && quorum->awaits(table.placement->datacentre_of(target.node));
+    });
+    if (found == op.candidates.end()) return std::nullopt;
+    const tables::Target target = *found;
+    op.candidates.erase(found);
+    return target;
+}
+
 // The next three functions continue a read whose pending requests are all overdue, or whose quorum `is_short`, which
 // means that the replicas cannot complete it.
 
@@ -167,10 +180,7 @@ Progress ReadPhase::ask_enough(const port::Turn& turn, Operation& op) {
             return std::optional<View>(op.gathered);
         auto target = next_candidate(op, *table);
         if (!target) break;
-        auto answer = ask(turn, op, *target);
-        if (!answer) continue;
-        count(op, op.asks.back(), *answer);
-        if (auto kept = keep(op, *table, *answer, op.asks.back().hash); !kept) return kept.error();
+        if (auto asked = ask_and_count(turn, op, *table, *target); !asked) return asked.error();
     }
     if (ops_.await_others(turn, op)) return not_yet;
     // This is the usual case: the pending responses are enough, and none of them is overdue.
@@ -178,8 +188,19 @@ Progress ReadPhase::ask_enough(const port::Turn& turn, Operation& op) {
     const bool is_short = op.quorum.impossible(candidate_datacentres(op, *table));
     if (is_short && count_returned(context_, op)) return ask_enough(turn, op);
     if (op.tolerates_partial_read()) return continue_partial_read(op, is_short);
-    if (op.reads_at_least_write_quorum()) return continue_as_write_quorum(op, *table, is_short);
-    return continue_with_substitutes(turn, op, *table);
+    if (!op.reads_at_least_write_quorum()) return continue_with_substitutes(turn, op, *table);
+    const auto target = next_candidate_for_write(op, *table);
+    if (!target) return continue_as_write_quorum(op, *table, is_short);
+    if (auto asked = ask_and_count(turn, op, *table, *target); !asked) return asked.error();
+    return ask_enough(turn, op);
+}
+
+Result<void> ReadPhase::ask_and_count(const port::Turn& turn, Operation& op, const tables::ServedTable& table,
+                                      const tables::Target& target) {
+    const auto answer = ask(turn, op, target);
+    if (!answer) return {};
+    count(op, op.asks.back(), *answer);
+    return keep(op, table, *answer, op.asks.back().hash);
 }
 
 std::optional<LocalReadResult> ReadPhase::ask(const port::Turn& turn, Operation& op, const tables::Target& target) {

@@ -49,6 +49,9 @@ private:
     Result<std::optional<View>> ask_enough(const port::Turn& turn, Operation& op);
     /// Asks one replica, and returns its response if that is available at once.
     std::optional<LocalReadResult> ask(const port::Turn& turn, Operation& op, const tables::Target& target);
+    /// Asks one replica, and counts its response if that is available at once.
+    Result<void> ask_and_count(const port::Turn& turn, Operation& op, const tables::ServedTable& table,
+                               const tables::Target& target);
     /// Adds a fallback node for `absent` to the candidates of a sloppy read. Returns false if there is none.
     bool add_fallback_node(Operation& op, const tables::Target& absent);
     void count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer);
